@@ -52,12 +52,12 @@ def read_rows(
     """Parse the CSV file for the pattern's way of lending. The rows lack the cells that `--ignore` names."""
     kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
     # The parser expects the Node in the column `name`, so `--column node=X` becomes `--column name=X`.
-    mapped = {
-        "name" if pattern.is_plain and it in NODE_HEADINGS else it: to for it, to in options.mapped.items()
-    }
+    aliases = NODE_HEADINGS if pattern.is_plain else ()
+    mapped = {"name" if it in aliases else it: heading for it, heading in options.mapped.items()}
     known = [*kind.columns, *HOUR_COLUMNS]
     labels = [*map(column_name, options.labels), *(it for it in mapped if it not in known)]
-    implied = [*map(column_name, pattern.machine["metadata"].get("labels", {})), *[_ROOM][: pattern.is_plain]]
+    implied = [*map(column_name, pattern.machine["metadata"].get("labels", {}))]
+    implied += [_ROOM] if pattern.is_plain else []
     sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*known, *labels, *implied], kind)
     by = column_of(options.schedule_by, sheet, option="--schedule-by") if options.schedule_by else None
     ignored = {sheet.indexes[column_of(heading, sheet, option="--ignore")] for heading in options.ignored}
@@ -66,8 +66,7 @@ def read_rows(
     selection = select_rows(sheet, options.only)
     kept = {*labels, *selection.columns.values()}
     if dropped := {name for name, index in sheet.indexes.items() if index in ignored} - kept:
-        rows = [attrs.evolve(row, cells=_without(row, dropped)) for row in sheet.rows]
-        sheet = attrs.evolve(sheet, rows=rows)
+        sheet = attrs.evolve(sheet, rows=[_without(row, dropped) for row in sheet.rows])
         selection = select_rows(sheet, options.only)
     filled = filled_columns(sheet.rows)
     if pattern.is_plain:  # any other `--label` is the key of a Node's label, which is copied later
@@ -85,8 +84,8 @@ def read_rows(
     return sheet, selection, Columns(known=read, hours=hours, labels=labels, schedule=by, unused=names)
 
 
-def _without(row: SheetRow, columns: set[str]) -> dict[str, str]:
-    return {name: cell for name, cell in row.cells.items() if name not in columns}
+def _without(row: SheetRow, columns: set[str]) -> SheetRow:
+    return attrs.evolve(row, cells={name: cell for name, cell in row.cells.items() if name not in columns})
 
 
 def way_problems(options: InitOptions, pattern: FleetPattern, sheet: Sheet) -> Iterator[Problem]:

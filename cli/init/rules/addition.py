@@ -9,8 +9,8 @@ from typing import Final
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    Key,
     Manifest,
+    Objects,
     Output,
     Stored,
     differing_fields,
@@ -71,7 +71,7 @@ def only_new_objects(wanted: Output, nodes: Mapping[str, NodeView], stored: Stor
     return Output(providers=wanted.providers, machines=machines, notes=notes)
 
 
-def _refuse_dangling_references(manifests: Sequence[Manifest], stored: Mapping[Key, Manifest]) -> None:
+def _refuse_dangling_references(manifests: Sequence[Manifest], stored: Objects) -> None:
     """Raise FivespotError if a stored object that is not printed names a provider that the output creates."""
     printed = {*map(key_of, manifests)}
     new = printed - stored.keys()

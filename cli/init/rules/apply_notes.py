@@ -30,9 +30,8 @@ def apply_notes(providers: Sequence[Manifest], lent: Sequence[Manifest], stored:
         text = f"an apply takes a trigger from {_names([old for old, _ in lost])}"
         yield warning("TriggerLost", "", text, f"to keep it for hosts with an owner, add {lost[0][1]}")
     if deleted := [old for _, old in pairs if old["metadata"].get("deletionTimestamp")]:
-        yield warning(
-            "BeingDeleted", "", f"the cluster is deleting {_names(deleted)}", "apply again after that"
-        )
+        text = f"the cluster is deleting {_names(deleted)}"
+        yield warning("BeingDeleted", "", text, "apply again after that")
     if disabled := [old for _, old in pairs if old["kind"] == MACHINE_KIND and is_disabled_by_hand(old)]:
         text = f"an apply keeps the `enabled: false` that a person has set on {_names(disabled)}"
         yield note("DisabledByHand", "", text)

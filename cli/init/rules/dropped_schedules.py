@@ -1,14 +1,13 @@
 """The schedules that machines followed before, and that the output no longer has.
 
-`before` and `after` are the objects of one namespace, by key. A plain apply deletes nothing. An apply that
-prunes deletes what the output lacks.
+A plain apply deletes nothing. An apply that prunes deletes what the output lacks.
 """
 
 import shlex
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import datetime
 
-from fivespot.cli.init.rules.existing import Key, Manifest, key_of, schedule_of, with_dependencies
+from fivespot.cli.init.rules.existing import Key, Manifest, Objects, key_of, with_dependencies
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.portable import unchanging_manifest
 from fivespot.cli.init.rules.report import step
@@ -22,10 +21,7 @@ from fivespot.core.texts.phrases import join_first_names
 
 
 def require_dates_kept(
-    moves: Iterable[tuple[Key, Key]],
-    before: Mapping[Key, Manifest],
-    providers: Sequence[Manifest],
-    now: datetime,
+    moves: Iterable[tuple[Key, Key]], before: Objects, providers: Sequence[Manifest], now: datetime
 ) -> None:
     """Raise FivespotError if the hours of a sheet would end a freeze, or other dates that machines obey.
 
@@ -33,11 +29,10 @@ def require_dates_kept(
     """
     today = now.date().isoformat()
     after = {key_of(body): body for body in providers}
+    generated = {key for key, body in after.items() if is_generated(body)}
     lost: dict[str, set[str]] = {}
     for old, new in set(moves):
-        of_file = {
-            key for key in with_dependencies([new], after) if key not in after or not is_generated(after[key])
-        }
+        of_file = {*with_dependencies([new], after)} - generated
         kept = {date for key in of_file for date in _dates(key, after.get(key), today)}
         for key in {*with_dependencies([old], before)} - of_file:
             if dates := _dates(key, before.get(key), today) - kept:
@@ -56,9 +51,8 @@ def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
         return set() if key[0] == COMPOSITE.name and body else {f"a {key[0]}"}
     spec = (body or {}).get("spec") or {}
     overridden = (dates for override in spec.get("overrides") or () for dates in override["dates"])
-    dates = {
-        str(it) for it in (*(spec.get("holidays") or ()), *overridden) if str(it)[-len(today) :] >= today
-    }
+    ranges = map(str, (*(spec.get("holidays") or ()), *overridden))
+    dates = {it for it in ranges if it.rpartition("/")[2] >= today}
     if str(spec.get("validFrom") or "") > today:
         dates.add(f"validFrom: {spec['validFrom']}")
     if spec.get("validThrough"):
@@ -67,7 +61,7 @@ def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
 
 
 def schedules_to_keep(
-    printed: Sequence[Manifest], before: Mapping[Key, Manifest], offered: Collection[Key]
+    printed: Sequence[Manifest], before: Objects, offered: Collection[Key]
 ) -> list[Manifest]:
     """Return the stored schedules that only switched-off machines follow, if an earlier output had them.
 
@@ -83,10 +77,7 @@ def schedules_to_keep(
 
 
 def dropped_schedule_notes(
-    printed: Sequence[Manifest],
-    before: Mapping[Key, Manifest],
-    offered: Collection[Key],
-    kubectl_flags: Sequence[str],
+    printed: Sequence[Manifest], before: Objects, offered: Collection[Key], kubectl_flags: Sequence[str]
 ) -> Iterator[Remark]:
     """Yield how to delete the generated schedules that fall out of use; warn of those that others need."""
     new = {key_of(body): body for body in printed}
@@ -99,11 +90,7 @@ def dropped_schedule_notes(
     dropped = {*offered, *with_dependencies(new, before)}.difference(with_dependencies(new, after))
     others = [key for key in before if key[0] == MACHINE_KIND and key not in new]
     if lacking := [name for _, name in dropped.intersection(with_dependencies(others, after))]:
-        followers = [
-            name_of(before[key])
-            for key in others
-            if dropped & {*with_dependencies([schedule_of(before[key])], after)}
-        ]
+        followers = [name_of(before[key]) for key in others if dropped & {*with_dependencies([key], after)}]
         text = (
             f"these machines need schedules that the output lacks: {join_first_names(followers, 10)}. "
             f"An apply that prunes deletes {join_first_names(lacking, 10)}, if an earlier output had them"

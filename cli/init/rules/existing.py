@@ -23,6 +23,8 @@ from fivespot.core.public.remarks import Remark
 type Manifest = Mapping[str, Any]
 type Key = tuple[str, str]
 """Kind and name."""
+type Objects = Mapping[Key, Manifest]
+"""The objects of one namespace."""
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
 SEVERAL_SCHEDULES_REMEDY: Final = (
@@ -59,7 +61,7 @@ class Stored:
         """The hosts that have a machine in the namespaces of the manifests."""
         return {*map(host_of, self.here)}
 
-    def beside(self, manifest: Manifest) -> Mapping[Key, Manifest]:
+    def beside(self, manifest: Manifest) -> Objects:
         """Return the objects in the namespace of a manifest."""
         return self.objects.get(manifest["metadata"]["namespace"], {})
 
@@ -137,7 +139,7 @@ def references_of(body: Manifest) -> Iterator[Key]:
             return
 
 
-def with_dependencies(keys: Iterable[Key], objects: Mapping[Key, Manifest]) -> list[Key]:
+def with_dependencies(keys: Iterable[Key], objects: Objects) -> list[Key]:
     """Return each of `keys`, and then the schedules that it follows, also through composites; each once.
 
     The result also has the keys that `objects` lacks.

@@ -99,11 +99,7 @@ def _hours_of_cells(
 
 
 def with_hours(
-    row_machines: Sequence[RowMachine],
-    hours: Mapping[int, NamedHours],
-    *,
-    has_condition: bool,
-    rejoins: bool,
+    row_machines: Sequence[RowMachine], hours: Mapping[int, NamedHours], *, has_condition: bool, rejoins: bool
 ) -> Output:
     """Return the machines with the schedules of their `hours`.
 

@@ -206,10 +206,7 @@ def collision_problems(
 
 
 def _lint_problems(
-    row_machines: Sequence[RowMachine],
-    label_columns: Sequence[str],
-    sheet: Sheet,
-    allowed: AllowedGroups,
+    row_machines: Sequence[RowMachine], label_columns: Sequence[str], sheet: Sheet, allowed: AllowedGroups
 ) -> Iterator[Problem]:
     """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
 

@@ -19,11 +19,10 @@ from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, 
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.public.remarks import Remark, info, note, warning
-from fivespot.core.texts.phrases import count_with_noun
+from fivespot.core.texts.phrases import join_in_order
 
 _MAX_EXAMPLES: Final = 10
 _NAMING_COLUMNS: Final = {"name": "hosts", "namespace": "namespaces", "ssh_secret": "Secrets"}
-_LOWERED: Final = "NamesLowered"
 _CODE_OF_LINES: Final = {
     LeftOut.TITLE: "LinesAboveHeader",
     LeftOut.HEADER: "HeaderRepeated",
@@ -68,23 +67,13 @@ def line_ranges(numbers: Sequence[int]) -> str:
 def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[Remark]:
     """Return notes on cells that were renamed or look wrong. The rows must be valid."""
     cases: dict[Remark, dict[str, None]] = defaultdict(dict)  # each inner dict serves as an ordered set
-    findings = (
-        _renamed_cases(rows),
-        _label_cases(rows, label_columns),
-        _doubtful_cases(rows, label_columns),
-        _program_cases(rows),
-    )
-    for topic, case in chain(*findings):
+    on_labels = _label_cases(rows, label_columns)
+    for topic, case in chain(_renamed_cases(rows), on_labels, _doubtful_cases(rows), _program_cases(rows)):
         cases[topic][case] = None
-    return [_with_cases(topic, list(topic_cases)) for topic, topic_cases in cases.items()]
-
-
-def _with_cases(topic: Remark, cases: Sequence[str]) -> Remark:
-    limit = 1 if topic.code == _LOWERED else _MAX_EXAMPLES  # one example shows a change of case
-    text = f"{topic.text}: {', '.join(cases[:limit])}"
-    if len(cases) > limit:
-        text += f" and {count_with_noun(len(cases) - limit, 'other')}"
-    return attrs.evolve(topic, text=text)
+    return [
+        attrs.evolve(topic, text=f"{topic.text}: {join_in_order([*same], _MAX_EXAMPLES)}")
+        for topic, same in cases.items()
+    ]
 
 
 def _cell_in_line(cell: str, row: SheetRow) -> str:
@@ -93,14 +82,10 @@ def _cell_in_line(cell: str, row: SheetRow) -> str:
 
 def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[Remark, str]]:
     for column, noun in _NAMING_COLUMNS.items():
-        for row in rows:
-            cell = row.cells.get(column, "")
-            if (name := as_name(cell)) != cell:
-                # Changes of case are many, and must not hide the others.
-                code, how = (
-                    (_LOWERED, "put in lower case") if name == cell.lower() else ("NamesChanged", "renamed")
-                )
-                yield info(code, "", f"{noun} are {how}"), f"{short_repr_for_message(cell)} to {name}"
+        for cell in (row.cells.get(column, "") for row in rows):
+            if (name := as_name(cell)) != cell.lower():  # a change of case alone surprises no user
+                topic = info("NamesChanged", "", f"{noun} are renamed")
+                yield topic, f"{short_repr_for_message(cell)} to {name}"
 
 
 def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[Remark, str]]:
@@ -111,52 +96,34 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
     first_spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
-        for key in map(label_key, label_columns):
-            if key not in dict(pairs):
-                topic = note(
-                    "RowsLackLabel", key, f"these rows have no label {key}, so -l misses their machines"
-                )
-                yield topic, f"line {row.line}"
+        for key in sorted({*map(label_key, label_columns)} - dict(pairs).keys()):
+            effect = f"these rows have no label {key}, so -l misses their machines"
+            yield note("RowsLackLabel", key, effect), f"line {row.line}"
         for key, text in pairs:
-            if not is_placeholder(text):
-                yield from _spelling_cases(key, text, first_spellings)
-            elif is_label(text):  # letters only, such as `TBD`
-                yield (
-                    note("PlaceholderAsLabel", key, f"the label {key} looks like a placeholder"),
-                    _cell_in_line(text, row),
-                )
-            else:
-                yield (
-                    note("PlaceholderSetsNoLabel", key, f"these placeholders set no label {key}"),
-                    _cell_in_line(text, row),
-                )
+            value = as_label(text)
+            if doubt := _doubt_about_label(key, text):
+                yield doubt, _cell_in_line(text, row)
+            elif value != text:
+                topic = info("LabelValuesChanged", key, f"values of {key} are renamed")
+                yield topic, f"{short_repr_for_message(text)} to {value}"
+            if (first := first_spellings.setdefault((key, value.lower()), value)) != value:
+                topic = note("LabelsDifferInCase", key, f"-l tells these values of {key} apart")
+                yield topic, f"{first} and {value}"
 
 
-def _spelling_cases(
-    key: str, text: str, first_spellings: dict[tuple[str, str], str]
-) -> Iterator[tuple[Remark, str]]:
-    """Yield a case if a label value is renamed, or differs from another only in case.
-
-    `first_spellings` maps a key and a value in lower case to the first spelling of that value, such as
-    `("site", "london")` to `London`. This function adds the value if it is new.
-    """
-    value = as_label(text)
-    if value != text:
-        topic = info("LabelValuesChanged", key, f"values of {key} are renamed")
-        yield topic, f"{short_repr_for_message(text)} to {value}"
-    first_spelling = first_spellings.setdefault((key, value.lower()), value)
-    if first_spelling != value:
-        topic = note("LabelsDifferInCase", key, f"-l tells these values of {key} apart")
-        yield topic, f"{first_spelling} and {value}"
+def _doubt_about_label(key: str, text: str) -> Remark | None:
+    if not is_label(text):
+        return note("PlaceholderSetsNoLabel", key, f"these placeholders set no label {key}")
+    if is_placeholder(text):  # letters only, such as `TBD`
+        return note("PlaceholderAsLabel", key, f"the label {key} looks like a placeholder")
+    if re.fullmatch("[0-9]+[.,]0+", text):  # a spreadsheet may export 8 as `8.0`
+        effect = f"the label {key} keeps its decimal places, so -l with a whole number misses it"
+        return note("LabelHasDecimals", key, effect)
+    return None
 
 
-def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[Remark, str]]:
+def _doubtful_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[Remark, str]]:
     for row in rows:
-        for key, text in label_cells(row, label_columns):
-            # A spreadsheet may export 8 as `8.0`. The label selector `-l key=8` does not match that.
-            if re.fullmatch("[0-9]+[.,]0+", text):
-                effect = f"the label {key} keeps its decimal places, so -l with a whole number misses it"
-                yield note("LabelHasDecimals", key, effect), _cell_in_line(text, row)
         cell = row.cells.get("ssh_user", "root")
         if not _USUAL_USER.fullmatch(cell):
             topic = warning("UnusualUserName", "", "these user names are unusual on Linux", "check them")

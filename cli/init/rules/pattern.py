@@ -6,7 +6,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.columns import HOST_SPEC_PATH
-from fivespot.cli.init.rules.existing import Key, full_spec, with_dependencies
+from fivespot.cli.init.rules.existing import Key, Manifest, full_spec, with_dependencies
 from fivespot.cli.init.rules.generated import has_owner
 from fivespot.cli.init.rules.portable import portable_manifest
 from fivespot.cli.init.rules.stock_schedule import STOCK_NAME, STOCK_TYPE
@@ -50,9 +50,9 @@ class FleetPattern:
         adds_rejoin: the same for the end of a hold.
     """
 
-    machine: Mapping[str, Any]
-    providers: tuple[Mapping[str, Any], ...]
-    others: tuple[Mapping[str, Any], ...] = ()
+    machine: Manifest
+    providers: tuple[Manifest, ...]
+    others: tuple[Manifest, ...] = ()
     offered: OfferedSchedules | None = None
     adds_taint: bool = False
     adds_rejoin: bool = False
@@ -78,16 +78,12 @@ class FleetPattern:
         )
 
 
-def _settings_by_path(machine: Mapping[str, Any]) -> dict[str, Any]:
-    spec = full_spec(machine)
+def _settings_by_path(machine: Manifest) -> dict[str, Any]:
     host = value_at(machine, *HOST_SPEC_PATH.split(".")) or {}
-    spec_settings = {
-        f"spec.{key}": spec[key] for key in spec if key not in ("infrastructureSpec", "node", *SWITCHES)
-    }
-    host_settings = {
-        f"{HOST_SPEC_PATH}.{key}": host[key] for key in host if key not in ("address", "providerID")
-    }
-    return spec_settings | host_settings
+    settings = {f"spec.{key}": value for key, value in full_spec(machine).items()}
+    settings |= {f"{HOST_SPEC_PATH}.{key}": value for key, value in host.items()}
+    of_one_host = ("spec.infrastructureSpec", "spec.node", f"{HOST_SPEC_PATH}.address", *_HOST_STATE_DEFAULTS)
+    return {path: value for path, value in settings.items() if path not in of_one_host}
 
 
 def default_pattern(cluster: str | None) -> FleetPattern:
@@ -113,7 +109,7 @@ def default_pattern(cluster: str | None) -> FleetPattern:
 
 
 def pattern_in(
-    documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
+    documents: Sequence[Manifest], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
     """Return the pattern for `--like FILE`: the file's first machine that has an owner, with its providers.
 
@@ -193,13 +189,13 @@ def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
     return attrs.evolve(pattern, machine={**pattern.machine, "spec": spec})
 
 
-def with_value(body: Mapping[str, Any], path: str, value: Any) -> dict[str, Any]:
+def with_value(body: Manifest, path: str, value: Any) -> dict[str, Any]:
     """Return a manifest with a value at a path such as `spec.priority`."""
     key, _, rest = path.partition(".")
     return {**body, key: with_value(body.get(key) or {}, rest, value) if rest else value}
 
 
-def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:
+def without(body: Manifest, key: str, *below: str) -> dict[str, Any]:
     """Return a copy of `body` without the field at the path `key`, `*below`.
 
     A mapping on that path is removed too if it becomes empty.

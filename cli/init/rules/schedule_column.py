@@ -50,8 +50,7 @@ def assign_schedules(
     notes: list[Remark] = []
     references: dict[int, Mapping[str, str]] = {}
     refused: dict[tuple[str, str], list[SheetRow]] = defaultdict(list)
-    by_namespace = grouped(row_machines, lambda each: each.namespace)
-    for namespace, members in by_namespace.items():
+    for namespace, members in grouped(row_machines, lambda each: each.namespace).items():
         offered = _offered(schedules, namespace)
         composites = _composites_by_member(offered)
         candidates = _candidates_by_name(offered, composites)
@@ -64,7 +63,7 @@ def assign_schedules(
             (schedule,) = candidates[name]
             followed.append(schedule)
             references |= {each.row.line: reference_to(schedule.body) for each in followers}
-            notes += _schedule_notes(schedule, followers, composites, shows_namespace=len(by_namespace) > 1)
+            notes += _schedule_notes(schedule, followers, composites)
         if followed:
             copies, warnings = copies_of(followed, offered, now)
             providers += in_namespace(copies, namespace)
@@ -147,19 +146,13 @@ def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> l
 
 
 def _schedule_notes(
-    schedule: Provider,
-    followers: Sequence[RowMachine],
-    composites: Mapping[Key, Sequence[str]],
-    *,
-    shows_namespace: bool,
+    schedule: Provider, followers: Sequence[RowMachine], composites: Mapping[Key, Sequence[str]]
 ) -> Iterator[Remark]:
-    name = f"{followers[0].namespace}/{schedule.name}" if shows_namespace else schedule.name
+    name = schedule.name
     machines = join_in_order([each.name for each in followers], _MAX_MACHINES)
     count = count_with_noun(len(followers), "machine")
     text = f"the schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}"
     yield info("ScheduleAssigned", name, text)
-    if names := join_first_names(composites.get((schedule.kind, schedule.name), ())):
+    if names := join_first_names(composites.get((schedule.kind, name), ())):
         text = f"{name} alone decides when to lend {machines}, although it is a member of {names}"
-        yield warning(
-            "MemberDecidesAlone", name, text, "if you mean a composite, write its name in the cells"
-        )
+        yield warning("MemberDecidesAlone", name, text, "if you mean a composite, write its name instead")

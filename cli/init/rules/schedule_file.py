@@ -34,8 +34,9 @@ def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
         raise FivespotError(
             f"--schedule: {file} has no schedule; `5spot calendar --ics FILE --name NAME` prints one"
         )
-    for provider in providers:
-        _require_mapping_as_spec(provider, file)
+    for provider in providers:  # nothing else checks the spec of a third party's kind
+        if not isinstance(spec := provider.body.get("spec"), Mapping | None):
+            raise InvalidSpec(f"{file}: {provider.label}: spec", spec, "write a mapping")
     return providers
 
 
@@ -69,13 +70,9 @@ def in_namespace_of_file(machine: Manifest, namespace: str | None) -> Manifest:
 
 def copy_warnings(schedules: Sequence[Provider], namespace: str | None) -> list[Remark]:
     """Return a warning if a schedule's manifest names another namespace than that of its machines."""
-    labels = [each.label for each in schedules if own_namespace(each) not in (None, namespace)]
-    if not labels:
-        return []
-    subject = f"{join_first_names(labels)} {'are' if len(labels) > 1 else 'is'}"
-    return [
-        warning("ScheduleCopiedToNamespace", "", f"{subject} copied to the machines' namespace {namespace}")
-    ]
+    labels = join_first_names([it.label for it in schedules if own_namespace(it) not in (None, namespace)])
+    text = f"the machines' namespace {namespace} gets a copy of {labels}"
+    return [warning("ScheduleCopiedToNamespace", "", text)] if labels else []
 
 
 def copies_of(
@@ -118,10 +115,3 @@ def _lint_warnings(
     fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)
     labels = {provider.label for provider in providers}
     return [it for it in lint(fleet, at=now) if it.subject in labels and it.level is not Level.NOTE]
-
-
-def _require_mapping_as_spec(provider: Provider, file: str) -> None:
-    # Nothing else checks the spec of a third party's kind.
-    spec = provider.body.get("spec")
-    if not isinstance(spec, Mapping | None):
-        raise InvalidSpec(f"{file}: {provider.label}: spec", spec, "write a mapping")

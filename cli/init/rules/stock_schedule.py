@@ -4,15 +4,14 @@ The user has not written the stock hours. So they replace no stored schedule, an
 `wanted` has the manifests of one namespace, and `stored` its objects.
 """
 
-from collections.abc import Mapping
 from typing import Final
 
 import attrs
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    Key,
     Manifest,
+    Objects,
     Output,
     differing_fields,
     edit_command,
@@ -57,9 +56,7 @@ def has_stock_hours(schedule: Manifest) -> bool:
     return full_spec(schedule) == full_spec({**schedule, "spec": stock_spec(_zone(schedule))})
 
 
-def with_stock_schedule(
-    wanted: Output, stored: Mapping[Key, Manifest], zone: str, *, is_named: bool
-) -> Output:
+def with_stock_schedule(wanted: Output, stored: Objects, zone: str, *, is_named: bool) -> Output:
     """Return the machines with the stock hours in `zone`.
 
     If the user has named the zone, and the cluster's `out-of-hours` has another, the name includes the zone.
@@ -71,7 +68,7 @@ def with_stock_schedule(
     return attrs.evolve(wanted.following(reference_to(schedule)), providers=[schedule])
 
 
-def with_stored_hours(wanted: Output, stored: Mapping[Key, Manifest], *, knows_zone: bool) -> Output:
+def with_stored_hours(wanted: Output, stored: Objects, *, knows_zone: bool) -> Output:
     """Return `wanted` with the stored schedule in place of each stock one of its name.
 
     The output keeps a copy, because Flux would delete what an earlier output had and this one lacks.
@@ -95,9 +92,7 @@ def with_stored_hours(wanted: Output, stored: Mapping[Key, Manifest], *, knows_z
     return attrs.evolve(wanted, providers=providers, notes=notes)
 
 
-def require_no_hours_replaced(
-    wanted: Output, stored: Mapping[Key, Manifest], *, is_stock: bool, names_zone: bool
-) -> None:
+def require_no_hours_replaced(wanted: Output, stored: Objects, *, is_stock: bool, names_zone: bool) -> None:
     """Raise FivespotError if a stored machine would lose its hours by a forgotten option or column.
 
     The stock hours replace only unedited stock hours, and only if the user names the zone. A schedule of the
@@ -120,9 +115,7 @@ def require_no_hours_replaced(
         )
 
 
-def following_stored(
-    wanted: Output, stored: Mapping[Key, Manifest], name: str, zone: str | None, advice: str
-) -> Output:
+def following_stored(wanted: Output, stored: Objects, name: str, zone: str | None, advice: str) -> Output:
     """Return the machines with the stored schedule `name`, of any kind. `zone` is that of `--timezone`.
 
     Raises:

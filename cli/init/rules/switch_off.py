@@ -9,6 +9,7 @@ an annotation with the conditions of the run that prints it.
 
 import json
 import shlex
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -27,7 +28,6 @@ from fivespot.cli.shared.fleets.rules.apply_patch import last_applied
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Problem
-from fivespot.core.library.statements import grouped
 from fivespot.core.library.switches import SWITCHES
 from fivespot.core.names import ONLY_ANNOTATION
 from fivespot.core.public.remarks import Remark, info, note, warning
@@ -48,14 +48,11 @@ def with_records(output: Output, conditions: Conditions) -> Output:
     return attrs.evolve(output, machines=machines)
 
 
-def _record_text(machine: Manifest) -> str:
-    return value_at(machine, "metadata", "annotations", ONLY_ANNOTATION) or "{}"
-
-
-def _parsed(record: str) -> Conditions:
+def _record_of(machine: Manifest | None) -> Conditions:
     try:
-        return {heading: [*values] for heading, values in json.loads(record).items()}
-    except ValueError, TypeError, AttributeError:  # a person has edited it
+        record = json.loads(value_at(machine, "metadata", "annotations", ONLY_ANNOTATION))
+        return {heading: [*values] for heading, values in record.items()}
+    except ValueError, TypeError, AttributeError:  # there is none, or a person has edited it
         return {}
 
 
@@ -79,9 +76,9 @@ def switched_off(
     """
     rows = {key: row for row in left_out for key in _identities(row.machine)}
     of_lent_rows = {key for machine in lent for key in _identities(machine)}
-    records = [*map(_parsed, {_record_text(machine) for machine in stored.here})]
+    records = [*{str(record): record for record in map(_record_of, stored.here)}.values()]
     own = []
-    others = []
+    others: dict[tuple[str, bool], list[str]] = defaultdict(list)
     for machine in stored.machines:
         keys = _identities(machine)
         if keys.isdisjoint(rows) or keys & of_lent_rows or machine["metadata"].get("deletionTimestamp"):
@@ -90,12 +87,11 @@ def switched_off(
         if _belongs_to_run(machine, row, conditions, records):
             own.append(machine)
         elif all(machine["spec"].get(field, usual) == usual for field, usual in SWITCHES.items()):
-            others.append((machine, _is_chosen_by(_parsed(_record_text(machine)), row)))
-    notes = [*_stay_lent_notes(others, kubectl_flags)]
-    if own:
-        notes.append(
-            info("SwitchedOff", "", f"switched off: {join_first_names(names_of(own), MAX_NAMES_PER_NOTE)}")
-        )
+            metadata = machine["metadata"]
+            others[metadata["namespace"], _is_chosen_by(_record_of(machine), row)].append(metadata["name"])
+    notes = [_stays_lent(names, at, kubectl_flags, is_chosen=it) for (at, it), names in others.items()]
+    if listed := join_first_names(names_of(own), MAX_NAMES_PER_NOTE):
+        notes.append(info("SwitchedOff", "", f"switched off: {listed}"))
     return Output(machines=[*map(_disabled, own)], notes=notes)
 
 
@@ -112,17 +108,15 @@ def _identities(machine: Manifest) -> set[tuple[str, ...]]:
 def _belongs_to_run(
     machine: Manifest, row: LeftOutRow, conditions: Conditions, records: Sequence[Conditions]
 ) -> bool:
-    record = _parsed(_record_text(machine))
+    record = _record_of(machine)
     if machine["metadata"]["namespace"] != row.machine["metadata"]["namespace"]:
         return False
     if not row.failed:
         return record in (conditions, {})
     # A row may have moved to another run's site. `GPU=yes` and `GPU=no` split a sheet, too.
-    splits = (
-        it for it in records if all({*conditions[key]}.isdisjoint(it.get(key, ())) for key in row.failed)
-    )
-    if any(_is_chosen_by(other, row) for other in splits):
-        return False
+    for other in records:
+        if _is_chosen_by(other, row) and all({*other[key]}.isdisjoint(conditions[key]) for key in row.failed):
+            return False
     # An empty VALUE alone does not show that the column says yes and no.
     words = ({*conditions[heading]} - {""} or {cell} for heading, cell in row.failed.items())
     return record == conditions or all(each & ANSWERS for each in words)
@@ -153,28 +147,21 @@ def is_disabled_by_hand(stored: Manifest) -> bool:
     return stored["spec"].get("enabled") is False and not tools_that_would_undo(stored, enabling)
 
 
-def _stay_lent_notes(
-    machines: Iterable[tuple[Manifest, bool]], kubectl_flags: Sequence[str]
-) -> Iterator[Remark]:
-    """Name the machines, each with whether its record chooses its row."""
-    groups = grouped(machines, lambda it: (it[0]["metadata"]["namespace"], it[1]))
-    for (namespace, is_chosen), same in groups.items():
-        names = sorted(names_of(machine for machine, _ in same))
-        listed = join_first_names(names, MAX_NAMES_PER_NOTE)
-        patch = ("--type=merge", "-p", '{"spec":{"enabled":false}}')
-        command = shlex.join(["kubectl", "patch", "sm", *names, "-n", namespace, *patch, *kubectl_flags])
-        if is_chosen:
-            yield note("LentByOtherRun", "", f"these stay lent, as a run with another --only chose: {listed}")
-        else:
-            remedy = f"unless another run prints them, run: {command}"
-            yield warning("LeftOutStaysLent", "", f"left out, but still lent: {listed}", remedy)
+def _stays_lent(names: Sequence[str], namespace: str, flags: Sequence[str], *, is_chosen: bool) -> Remark:
+    listed = join_first_names(names, MAX_NAMES_PER_NOTE)
+    if is_chosen:  # by their own record
+        return note("LentByOtherRun", "", f"a run with another --only lends these: {listed}")
+    patch = ("--type=merge", "-p", '{"spec":{"enabled":false}}')
+    command = shlex.join(["kubectl", "patch", "sm", *sorted(names), "-n", namespace, *patch, *flags])
+    remedy = f"unless another run prints them, run: {command}"
+    return warning("LeftOutStaysLent", "", f"left out, but still lent: {listed}", remedy)
 
 
 def forgotten_conditions(
     sheet: Sheet, chosen: Sequence[RowMachine], unused: Collection[str], stored: Stored
 ) -> Iterator[Problem]:
     """Yield a problem for each `unused` column by which earlier runs would have left a chosen row out."""
-    records = [*map(_parsed, {_record_text(stored.same_as(machine) or {}) for _, machine in chosen})]
+    records = [_record_of(stored.same_as(machine)) for _, machine in chosen]
     for column in unused:
         values = {value for record in records for value in record.get(condition_key(sheet, column), ())}
         if values and any(caseless(row.cells.get(column, "")) not in values for row, _ in chosen):
