@@ -43,11 +43,8 @@ from fivespot.core.texts.phrases import join_first_names
 
 def fleet_pattern(options: InitOptions) -> FleetPattern:
     """Return the pattern with all options but `--program`, which `pattern_for_hosts` adds."""
-    pattern = (
-        default_pattern(options.cluster_name)
-        if options.like is None
-        else _file_pattern(options, options.like)
-    )
+    path = options.like
+    pattern = default_pattern(options.cluster_name) if path is None else _file_pattern(options, path)
     require_one_way_of_lending(options, pattern)
     pattern = attrs.evolve(
         pattern,
@@ -127,7 +124,7 @@ def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Coll
             "--like and --schedule FILE take the time zone from their file; remove --timezone"
         )
     fields = pattern.differing_spec_fields
-    if options.like is not None and not has_hours and options.schedule is None:
+    if options.like and not has_hours and options.schedule is None:
         if "spec.schedule" in fields or any(map(is_generated, pattern.providers)):
             raise FivespotError(
                 f"--like: the machines of {options.like} have their own hours, and the copies get none; "

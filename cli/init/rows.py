@@ -92,9 +92,7 @@ def way_problems(options: InitOptions, pattern: FleetPattern, sheet: Sheet) -> I
     """Yield a problem if the sheet has addresses, and no column `node`: `--cluster` may be forgotten."""
     heading = sheet.heading_by_column.get("name", "name")
     has_logins = any(it in ADDRESS_HEADINGS or it.startswith("ssh") for it in filled_columns(sheet.rows))
-    names_way = (
-        options.like or heading in NODE_HEADINGS or not options.mapped.keys().isdisjoint(NODE_HEADINGS)
-    )
+    names_way = options.like or {heading, *options.mapped}.intersection(NODE_HEADINGS)
     if pattern.is_plain and has_logins and not names_way:
         column = shlex.quote(f"node={sheet.heading('name')}")
         remedy = (

@@ -72,9 +72,7 @@ def advice_on_name(name: str) -> str:
         return "a file of that name is missing or empty"
     if name.endswith(".ics"):
         return f"make a schedule of such a file with `5spot calendar --ics {name} --name NAME`"
-    return (
-        f"for the file, write ./{name}" if _has_content(name) else "correct the name, or give --schedule FILE"
-    )
+    return f"for the file, write ./{name}" if _has_content(name) else "correct it, or give --schedule FILE"
 
 
 def local_zone() -> str | None:

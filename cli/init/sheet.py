@@ -164,7 +164,8 @@ def _switched_off(
     flags = options.cluster.kubectl_flags
     rows = [row._replace(machine=reading.placed(row.machine)) for row in left_out]
     output = switch_off.switched_off(rows, lent.machines, reading.stored, selection.conditions, flags)
-    offered = {(it.kind, it.name) for it in pattern.offered.providers} if pattern.offered else set()
+    of_file = [it.body for it in pattern.offered.providers] if pattern.offered else pattern.providers
+    offered = {*map(key_of, of_file)}
     for part in (lent + output).by_namespace():
         stored = reading.stored.beside(part.machines[0])
         kept = schedules_to_keep([*part.providers, *part.machines], stored, offered)

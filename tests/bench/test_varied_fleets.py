@@ -105,3 +105,16 @@ def test_status_of_a_cluster(count: int, tmp_path: Path) -> None:
             seconds[name], out = timed((*FIVESPOT, "status", "--kubeconfig", name), tmp_path)
         assert f"{count} machines" in out
     report(f"{count:,} desks: status", seconds)
+
+
+@pytest.mark.parametrize("count", [100, 10_000])
+def test_init_with_many_weeks(count: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
+    seconds = {}
+    for weeks in (1, 100):
+        hours = [f"{7 + week % 5}:{week // 5 % 4 * 15:02}-{16 + week // 20}:00" for week in range(weeks)]
+        rows = (f"desk-{row},{hours[row % weeks]},Europe/Warsaw,Nuke,Kim {row}\n" for row in range(count))
+        (tmp_path / "desks.csv").write_text("".join(["node,Working hours,Timezone,programs,Owner\n", *rows]))
+        seconds[weeks], out = timed((*FIVESPOT, "init", "desks.csv", "--on-unlock"), tmp_path)
+        assert out.count("\nkind: TimeBasedSpotSchedule") == weeks
+    print(f"\n{count:,} rows: one week {seconds[1]:.2f} s; 100 weeks {seconds[100] / seconds[1]:.2f} times")

@@ -50,7 +50,10 @@ def test_column_is_refused_until_it_is_ignored(tmp_path, subtests):
         ("Emprestar", "sim|não", "--only"),
         ("Farm", "x|", "--only"),
         ("Farm", "TRUE|FALSE", "--only"),
-        ("Farm", "no|", "--only"),
+        ("Farm", "no|no", "--only"),
+        ("Farm", "yes|no|ask first|nights only|later", "--only"),
+        ("Days off", "Sat, Sun|Fri-Sun", "write the owner's own into a column working-days"),
+        ("Site", "Vancouver|Remote", "write America/Vancouver into"),
         ("Farm", "Yes (email 3/9)|No - refused", "--only"),
         ("Owner agreed", "1|0", "--only"),
         ("Lend?", "no|no", "--only"),
@@ -129,3 +132,9 @@ def test_ignore_needs_a_column_that_may_be_missing(tmp_path):
         with_column(tmp_path, "Hours", "9-17", "--ignore=Hour")
     )
     assert of_sheet(tmp_path, "node\nd1\n", "--ignore=node").status == 2
+
+
+def test_advised_column_comes_with_its_bad_cells(tmp_path):
+    err = refusal(of_sheet(tmp_path, "node,Apps,Hours\nd1,Nuke,9-17\nd2,VS Code,9-5\nd3,-,\n"))
+    assert one_line(err, "programs=Apps, and correct 'VS Code', '-' (")
+    assert one_line(err, "working-hours=Hours, and correct '9-5' (", "9am-5pm")

@@ -210,6 +210,11 @@ def test_forgotten_freeze_is_refused(floors):
     assert one_line(refusal(beside(floors, SHEET)), f"no-freeze ({NEXT_YEAR}-03-01)", "--overwrite")
     assert followed(beside(floors, SHEET, "--overwrite"))["d1"] == WARSAW
     apply(floors, beside(floors, SHEET, "--schedule", freeze(folder, "2020-01-01")))
+    assert "no-freeze (a further condition)" in refusal(beside(floors, SHEET))
+
+
+def test_columns_replace_a_schedule_with_only_past_dates(floors):
+    apply(floors, beside(floors, "node\nd1\n", "--schedule", freeze(floors.kubeconfig.parent, "2020-01-01")))
     assert followed(beside(floors, SHEET))["d1"] == WARSAW
 
 

@@ -20,6 +20,7 @@ from tests.cli.init_runs import (
     warned,
 )
 from tests.cli.running import run, written
+from tests.support.desks import nights
 
 CAPI = "--cluster=night"
 YES = "--only=Lend?=yes"
@@ -101,6 +102,7 @@ def test_two_runs_leave_each_others_machines_alone(floors, subtests):
         ("d2,East,no", D2, ["d3"]),
         ("#d2,East,yes", D2, ["d3"]),
         ("d2,West,yes", [], ["d2", "d3"]),
+        ("d2,West,no", D2, ["d3"]),
     ):
         with subtests.test(row):
             sheet = ALL.replace("d2,East,yes", row)
@@ -246,7 +248,7 @@ def test_cluster_api_row_is_found_by_name_or_address(floors, subtests):
         "#d2,,tokyo\n#d2,,default": ["default/d2", "tokyo/d2"],
         "#d2,192.0.2.209,delhi": [],
         "#d2,192.0.2.202,default\nd2,192.0.2.209,default": [],
-        "#d2,192.0.2.202,default\nrenamed,192.0.2.202,default": [],
+        "#d2,192.0.2.202,default\nrenamed,192.0.2.202,default": ["default/d2"],
         "# the east wing": [],
     }.items():
         with subtests.test(rows):
@@ -272,3 +274,10 @@ def test_tenant_learns_that_other_namespaces_are_unknown(floors):
 def test_longer_name_of_a_left_out_row_is_another_host(floors):
     apply(floors, beside(floors, ALL, YES))
     assert switched_off(beside(floors, "node,Lend?\nd1,yes\nd2 old,no\n", YES)) == []
+    assert switched_off(beside(floors, "node,Lend?\nd1,yes\nd2 (RMA),no\n", YES)) == D2
+
+
+def test_last_host_keeps_the_members_of_its_schedule(floors):
+    flags = ("--timezone=UTC", "--schedule", written(floors.kubeconfig.parent, nights()))
+    apply(floors, first := beside(floors, "node,Working hours\nd1,9-17\n", *flags))
+    assert sorted(names(beside(floors, "node,Working hours\n#d1,9-17\n", *flags))) == sorted(names(first))

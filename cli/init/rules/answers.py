@@ -9,3 +9,8 @@ NO: Final = frozenset(
     "no n ✗ × false nein falsch non faux não nao nie nee nej nei ne nem ei hayır нет 否 いいえ".split()  # noqa: SIM905, RUF001
 )
 ANSWERS: Final = YES | NO
+
+
+def are_same_answer(one: str, other: str) -> bool:
+    """Whether both words say yes, or both no. Two single letters may be the blocks X and Y instead."""
+    return max(len(one), len(other)) > 1 and any({one, other} <= words for words in (YES, NO))

@@ -74,12 +74,8 @@ def _nodes_matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[s
 
 
 def _unknown_node_error(name: str, labels: Mapping[str, Collection[str]]) -> str:
-    is_label_key = any(name in keys for keys in labels.values())
-    if is_label_key:
-        # The whole value of `--nodes` was tried as a selector first, and has matched no Node.
-        return (
-            f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"
-        )
+    if any(name in keys for keys in labels.values()):  # the whole value was tried as a selector first
+        return f"--nodes: no Node is called {name}; as a label, it selects none together with the other words"
     return f"--nodes: no Node is called {name}, or has such a label; {similar_node(name, labels)}"
 
 

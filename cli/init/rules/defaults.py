@@ -35,9 +35,8 @@ def with_defaults(machine: Manifest, pattern: FleetPattern, stored: Stored, *, o
     same = stored.same_as(machine)
     if same is None or host_of(same) != host_of(machine):
         return _completed(machine, pattern, None)
-    return (
-        machine if only_adds and not differing_fields(machine, same) else _completed(machine, pattern, same)
-    )
+    is_kept = only_adds and not differing_fields(machine, same)
+    return machine if is_kept else _completed(machine, pattern, same)
 
 
 def _completed(machine: Manifest, pattern: FleetPattern, stored: Manifest | None) -> Manifest:

@@ -6,23 +6,24 @@ evidence is a heading, or the sort of the cells. A rule for all unused columns w
 No advice fills in a value: `Opt out=x` would lend just the wrong hosts.
 """
 
-import contextlib
 import difflib
 import functools
 import re
 import shlex
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import datetime
 from typing import Final
 
-from fivespot.cli.init.rules.answers import ANSWERS, YES
+from fivespot.cli.init.rules.answers import ANSWERS, NO, YES
 from fivespot.cli.init.rules.column_lookup import caseless
 from fivespot.cli.init.rules.columns import DAYS, HOURS, ZONE
+from fivespot.cli.init.rules.programs import require_programs
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name
 from fivespot.cli.init.rules.spelling import with_plain_separators
+from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Problem
-from fivespot.core.schedule.typed_hours import TwoReadings, read_days, read_hours
-from fivespot.core.texts.phrases import join_first_names
+from fivespot.core.schedule.typed_hours import TwoReadings, read_days, read_hours, read_zone
+from fivespot.core.texts.phrases import join_first_names, join_in_order
 from fivespot.core.times import zones
 
 _LENDING: Final = "lend(able|ing)?|opt(ed|s)?_?(in|out)|participat(es?|ing|ion)|tak(es?|ing)_?part|agree[ds]"
@@ -48,6 +49,7 @@ _BARE_CLOCK: Final = re.compile(r"\d\d?([.:h]\d\d){0,2} ?([ap]m|h)?")
 _SHORTEST_SHIFT_SECONDS: Final = 4 * 3600
 _EARLIEST_SHIFT_SECONDS: Final = 6 * 3600
 _MAX_SAMPLE: Final = 200
+_READERS: Final = {HOURS: read_hours, DAYS: read_days, ZONE: read_zone, "programs": require_programs}
 
 
 def column_problems(
@@ -99,10 +101,11 @@ def _says_who(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> bool:
         return False
     # A reason may follow an answer, as in `No - refused`; but `No GPU` is none.
     cells = [re.split(r" ?[(,:]| - ", caseless(row.cells.get(column, "")))[0] for row in sheet.rows]
-    # Exports have many flags that are the same for each host.
-    is_constant = len(cells) > len({*cells}) == 1
-    has_answers = 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells)) and not is_constant
-    return is_on_lending or has_answers or heading.endswith(("?", "\uff1f"))
+    has_both = not YES.isdisjoint(cells) and not NO.isdisjoint(cells)
+    has_answers = has_both or 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells))
+    # Active Directory and Snipe-IT export flags that no host has.
+    is_unset_flag = {*cells} == {"false"} or letters in ("byod", "requestable")
+    return is_on_lending or (has_answers and not is_unset_flag) or heading.endswith(("?", "\uff1f"))
 
 
 def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
@@ -110,7 +113,9 @@ def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
         name = column.replace("_", "-")
         if column in in_use:
             return f"move its values into the column {name}"
-        return f"add --column {shlex.quote(f'{name}={heading}')}"
+        if column != "programs" and _has_word("off|free|idle|away|lend|lent|available", heading):
+            return f"write the owner's own into a column {name}"
+        return f"add --column {shlex.quote(f'{name}={heading}')}{_corrections(cells, _READERS[column])}"
 
     def most(matches: Iterator[object]) -> bool:
         return 2 * sum(map(bool, matches)) >= len(cells)
@@ -135,6 +140,18 @@ def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
     return ""
 
 
+def _corrections(cells: Sequence[str], read: Callable[[str], object]) -> str:
+    """Name the cells that the next run would refuse, to save the user that run."""
+    refused = {}
+    for cell in cells:
+        try:
+            read(cell)
+        except ValueError as error:
+            refused[short_repr_for_message(cell)] = error
+    listed = join_in_order([*refused], 20)
+    return f", and correct {listed} ({next(iter(refused.values()))})" if refused else ""
+
+
 def _has_hours(cell: str) -> bool:
     try:  # the room 2-14 is no working day
         shifts = read_hours(cell)
@@ -149,15 +166,13 @@ def _has_hours(cell: str) -> bool:
 
 
 def _has_days(cell: str) -> bool:
-    with contextlib.suppress(ValueError):
-        return len(read_days(cell)) > 1  # a single `Sun` may be a vendor, or a person
-    return False
+    return not _corrections([cell], read_days) and len(read_days(cell)) > 1  # `Sun` may be a vendor
 
 
 def _doubt_of_places(heading: str, cells: Sequence[str], assumed_zone: str | None, now: datetime) -> str:
     found = [zone for cell in cells if (zone := _zones_by_place().get(with_plain_separators(cell)))]
     # The tz database lacks many cities. But one person called Sofia says nothing.
-    compared = {*found, assumed_zone} if assumed_zone and len(found) == len(cells) else {*found}
+    compared = {*found, assumed_zone} if assumed_zone and 2 * len(found) >= len(cells) else {*found}
     seasons = [now.replace(month=month, day=1) for month in (1, 7)]
     clocks = {tuple(at.astimezone(zones.zone(zone)).utcoffset() for at in seasons) for zone in compared}
     if 3 * len(found) < len(cells) or len(clocks) <= 1:

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import datetime
 
-from fivespot.cli.init.rules.existing import Key, Manifest, Objects, key_of, with_dependencies
+from fivespot.cli.init.rules.existing import Key, Manifest, Objects, key_of, references_of, with_dependencies
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.portable import unchanging_manifest
 from fivespot.cli.init.rules.report import step
@@ -37,12 +37,19 @@ def require_dates_kept(
         for key in {*with_dependencies([old], before)} - of_file:
             if dates := _dates(key, before.get(key), today) - kept:
                 lost.setdefault(key[1], set()).update(dates)
+        if _is_with_condition(old, before) and not _is_with_condition(new, after):
+            *_, (_, condition) = references_of(before[old])
+            lost.setdefault(condition, {"a further condition"})
     if lost:
         names = ", ".join(f"{name} ({join_first_names(dates)})" for name, dates in sorted(lost.items()))
         raise FivespotError(
             f"the machines obey {names}, and the output lacks that; "
             "give it as a further condition with --schedule FILE, or drop it with --overwrite"
         )
+
+
+def _is_with_condition(key: Key, objects: Objects) -> bool:
+    return key[0] == COMPOSITE.name and key in objects and is_generated(objects[key])
 
 
 def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:

@@ -202,6 +202,5 @@ def schedule_of(machine: Manifest) -> Key:
 
 def edit_command(body: Manifest) -> str:
     """Return the command that edits a stored object."""
-    return (
-        f"kubectl edit {body['kind'].lower()} {body['metadata']['name']} -n {body['metadata']['namespace']}"
-    )
+    kind, name = key_of(body)
+    return f"kubectl edit {kind.lower()} {name} -n {body['metadata']['namespace']}"

@@ -83,7 +83,8 @@ def machines_of(
         values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels}
         if refused.keys().isdisjoint(sheet.kind.required):
             row_machines.append(RowMachine(row, _machine_of_row(pattern, values)))
-    unchosen = [RowMachine(row, unchosen_machine(row, sheet, pattern)) for row in selection.unchosen]
+    named = ((row, row.cells.get("name", "")) for row in selection.unchosen)
+    unchosen = [RowMachine(row, unchosen_machine(row, name, sheet, pattern)) for row, name in named]
     duplicates = [*_duplicate_problems(row_machines, unchosen, sheet)]
     cells = [(row, *pair) for row in rows for pair in label_cells(row, label_columns) if is_label(pair[1])]
     problems += collision_problems(cells, as_label, sheet.file)
@@ -101,26 +102,17 @@ def in_namespace(providers: Iterable[Manifest], namespace: str | None) -> list[M
 
 
 def commented_machines(sheet: Sheet, pattern: FleetPattern) -> Iterator[Manifest]:
-    """Yield the machines that each commented-out line may give as a row, without its refused cells."""
+    """Yield the machines that each commented-out line may give as a row."""
     for row in sheet.commented:
-        values = _valid_values(row, sheet.kind)
-        # A reason may follow the name, as in `#Desk 2 (opted out)`.
-        words = row.cells.get("name", "").split()
+        words = row.cells.get("name", "").split()  # a reason may follow, as in `#Desk 2 opted out`
         for count in range(1, min(len(words), _MAX_WORDS_OF_NAME) + 1):
-            yield _machine_of_row(pattern, values | {"name": as_name(" ".join(words[:count]))})
+            yield unchosen_machine(row, " ".join(words[:count]), sheet, pattern)
 
 
-def unchosen_machine(row: SheetRow, sheet: Sheet, pattern: FleetPattern) -> Manifest:
-    """Return the machine that a row would give if `--only` chose it, without its refused cells."""
-    name = as_name(row.cells.get("name", ""))
-    return _machine_of_row(pattern, _valid_values(row, sheet.kind) | {"name": name})
-
-
-def _valid_values(row: SheetRow, kind: SheetKind) -> dict[str, Any]:
-    values, _ = _parse_row(row, kind)
-    if "address" in kind.required:
-        values.setdefault("address", "")  # the pattern's address is that of another host
-    return values
+def unchosen_machine(row: SheetRow, name: str, sheet: Sheet, pattern: FleetPattern) -> Manifest:
+    """Return the machine that a row would give with this name, without its refused cells."""
+    no_host = {} if pattern.is_plain else {"address": ""}  # the pattern's address is that of another host
+    return _machine_of_row(pattern, no_host | _parse_row(row, sheet.kind)[0] | {"name": as_name(name)})
 
 
 def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], dict[str, str]]:

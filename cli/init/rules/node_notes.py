@@ -132,10 +132,8 @@ def consent_notes(
         if refused := refusal(Metadata(name=machine["metadata"]["name"], namespace=namespace), consenting):
             notes.append(warning(refused.reason, "", refused.message))
     if given:
-        text = (
-            f"these Nodes have consented, so the apply may drain them at once: {join_first_names(given, 20)}"
-        )
-        notes.append(warning("ConsentGiven", "", text))
+        text = "these Nodes have consented, so the apply may drain them at once"
+        notes.append(warning("ConsentGiven", "", f"{text}: {join_first_names(given, 20)}"))
     if taken:
         text = f"the consent below takes these Nodes from another namespace: {join_first_names(taken, 20)}"
         notes.append(warning("ConsentToOtherNamespace", "", text))

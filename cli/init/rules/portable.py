@@ -27,10 +27,8 @@ def portable_manifest(body: Manifest) -> dict[str, Any]:
 
 
 def _is_portable(field: str, key: str) -> bool:
-    # Our other annotations are state, such as an override or a hold.
-    is_state = (
-        field == "annotations" and key.startswith(MACHINE_GROUP) and not key.startswith(CALENDAR_ANNOTATION)
-    )
+    is_own_annotation = field == "annotations" and key.startswith(MACHINE_GROUP)
+    is_state = is_own_annotation and not key.startswith(CALENDAR_ANNOTATION)  # such as an override or a hold
     return not is_state and key != LAST_APPLIED and _OF_TOOLS.fullmatch(key) is None
 
 

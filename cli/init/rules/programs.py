@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
+from fivespot.cli.init.rules.columns import program_entries
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
 from fivespot.cli.init.rules.generated import has_owner
 from fivespot.cli.init.rules.node_notes import runs_windows
@@ -40,6 +41,12 @@ def why_no_program(entry: str) -> str:
     return remark.message if remark is not None and remark.level is Level.WARNING else ""
 
 
+def require_programs(cell: str) -> None:
+    """Raise ValueError if a cell has an entry that can hardly match."""
+    if any(why_no_program(entry) or mistakes((entry,)) for entry in program_entries(cell)):
+        raise ValueError("write each program as its file is named, such as code; or leave the cell empty")
+
+
 def program_mistake(machine: Manifest, allowed: AllowedGroups) -> Remark | None:
     """Return the first error or warning of `lint` about a machine's `killIfCommands`; None without one."""
     findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
@@ -49,14 +56,9 @@ def program_mistake(machine: Manifest, allowed: AllowedGroups) -> Remark | None:
 
 def with_shared_programs(machine: Manifest, others: Sequence[Manifest]) -> Manifest:
     """Return the machine of `--like` without the programs that another machine of its file lacks."""
-    if not _programs(machine):
-        return machine
-    shared = [entry for entry in _programs(machine) if all(entry in _programs(other) for other in others)]
-    return (
-        with_value(machine, "spec.killIfCommands", shared)
-        if shared
-        else without(machine, "spec", "killIfCommands")
-    )
+    if shared := [entry for entry in _programs(machine) if all(entry in _programs(it) for it in others)]:
+        return with_value(machine, "spec.killIfCommands", shared)
+    return without(machine, "spec", "killIfCommands")
 
 
 def lost_program_warnings(pattern: Manifest, copies: Iterable[Manifest]) -> list[Remark]:

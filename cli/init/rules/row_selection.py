@@ -12,7 +12,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.answers import NO, YES
+from fivespot.cli.init.rules.answers import are_same_answer
 from fivespot.cli.init.rules.column_lookup import caseless, column_of, has_column
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.sheet import BadSheet, Sheet, SheetRow, column_name
@@ -84,14 +84,9 @@ def selection_problems(sheet: Sheet, selection: Selection) -> Iterator[Problem]:
         yield _shift_problem(sheet, short, "fewer", "write a separator for each empty cell")
     for row in selection.unchosen:
         for heading, cell in selection.failed(row).items():
-            for wanted in selection.conditions[heading]:
-                # Two single letters may be the blocks X and Y.
-                if any({cell, wanted} <= words for words in (YES, NO)) and len(cell + wanted) > 2:  # noqa: PLR2004
-                    remedy = (
-                        f"it means {wanted!r}, but --only leaves it out; write both alike, or repeat --only"
-                    )
-                    yield sheet.cell_problem(row, selection.columns[heading], remedy)
-                    break
+            if same := [it for it in selection.conditions[heading] if are_same_answer(it, cell)]:
+                remedy = f"it means {same[0]!r}, but --only leaves it out; write both alike, or repeat --only"
+                yield sheet.cell_problem(row, selection.columns[heading], remedy)
 
 
 def _shift_problem(sheet: Sheet, rows: Sequence[SheetRow], how_many: str, remedy: str) -> Problem:

@@ -51,7 +51,7 @@ def with_records(output: Output, conditions: Conditions) -> Output:
 def _record_of(machine: Manifest | None) -> Conditions:
     try:
         record = json.loads(value_at(machine, "metadata", "annotations", ONLY_ANNOTATION))
-        return {heading: [*values] for heading, values in record.items()}
+        return {heading: [*map(str, values)] for heading, values in record.items()}
     except ValueError, TypeError, AttributeError:  # there is none, or a person has edited it
         return {}
 
@@ -60,7 +60,9 @@ def left_out_rows(sheet: Sheet, selection: Selection, pattern: FleetPattern) -> 
     """Yield the rows that `#` or `--only` leaves out."""
     yield from (LeftOutRow(machine, {}) for machine in commented_machines(sheet, pattern))
     for row in selection.unchosen:
-        yield LeftOutRow(unchosen_machine(row, sheet, pattern), selection.failed(row))
+        name = row.cells.get("name", "")
+        for each in {name, name.partition("(")[0]}:  # a reason may follow the name, as in `desk-2 (RMA)`
+            yield LeftOutRow(unchosen_machine(row, each, sheet, pattern), selection.failed(row))
 
 
 def switched_off(
@@ -75,7 +77,7 @@ def switched_off(
     A machine that also belongs to a `lent` one is omitted, and so is one that is being deleted.
     """
     rows = {key: row for row in left_out for key in _identities(row.machine)}
-    of_lent_rows = {key for machine in lent for key in _identities(machine)}
+    of_lent_rows = {key for machine in lent for key in _identities(machine) if key[0] != "address"}
     records = [*{str(record): record for record in map(_record_of, stored.here)}.values()]
     own = []
     others: dict[tuple[str, bool], list[str]] = defaultdict(list)
@@ -119,7 +121,9 @@ def _belongs_to_run(
             return False
     # An empty VALUE alone does not show that the column says yes and no.
     words = ({*conditions[heading]} - {""} or {cell} for heading, cell in row.failed.items())
-    return record == conditions or all(each & ANSWERS for each in words)
+    shared = record.keys() & conditions.keys() - row.failed.keys()
+    is_of_other_site = any({*record[key]}.isdisjoint(conditions[key]) for key in shared)
+    return record == conditions or (all(each & ANSWERS for each in words) and not is_of_other_site)
 
 
 def _is_chosen_by(record: Conditions, row: LeftOutRow) -> bool:

@@ -72,10 +72,9 @@ def without_taint(machine: Manifest) -> Manifest:
         )
     if not is_tainted(machine):
         return machine
-    others = [taint for taint in machine["spec"]["nodeTaints"] if taint != _TAINT_OBJECT]
-    return (
-        with_value(machine, "spec.nodeTaints", others) if others else without(machine, "spec", "nodeTaints")
-    )
+    if others := [taint for taint in machine["spec"]["nodeTaints"] if taint != _TAINT_OBJECT]:
+        return with_value(machine, "spec.nodeTaints", others)
+    return without(machine, "spec", "nodeTaints")
 
 
 def with_startup_taint(machine: Manifest) -> Manifest:
