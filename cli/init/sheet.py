@@ -172,6 +172,6 @@ def _switched_off(
         remarks = dropped_schedule_notes([*part.providers, *kept, *part.machines], stored, offered, flags)
         output += Output(providers=kept, notes=[*remarks])
     if reading.why_unread and left_out:
-        text = "without the cluster, no host is switched off"
+        text = "without the cluster, left-out hosts may stay lent"
         output += Output(notes=[warning("NothingSwitchedOff", "", text)])
     return output

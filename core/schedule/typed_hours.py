@@ -131,7 +131,9 @@ def _span(start: _Clock, end: _Clock, *, is_of_24_hours: bool) -> tuple[int, int
     else:  # `9-5`, `09:00-05:00` and `14-6` may end in the afternoon
         is_certain = start.hour >= end.hour + _NOON or (start.hour > _NOON and end.is_of_24_hours)
     if not is_certain or start.seconds == end.seconds:
-        raise TwoReadings("either half of the day may be meant; write it as 9:00-17:00, or as 9am-5pm")
+        raise TwoReadings(
+            "either half of the day may be meant; write am and pm, as in 9am-5pm, or else 9:00-17:00"
+        )
     return start.seconds, end.seconds + (DAY_SECONDS if end.seconds < start.seconds else 0)
 
 

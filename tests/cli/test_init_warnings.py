@@ -44,7 +44,7 @@ def test_unsafe_host_gets_a_warning_before_notes(tmp_path, subtests):
     for headings, cells, flags, code, data in (
         ("Anwendungen", "java", "", "OwnerUnprotected", "desk-1"),
         ("programs", "java\ndesk-2,192.0.2.2", "", "OwnerUnprotected", ": desk-2;"),
-        ("programs", "java\n#desk-2,192.0.2.2", "", "NothingSwitchedOff", "no host"),
+        ("programs", "java\n#desk-2,192.0.2.2", "", "NothingSwitchedOff", "may stay lent"),
     ):
         with subtests.test(data):
             ended = with_columns(tmp_path, headings, cells, *flags.split())

@@ -1,8 +1,13 @@
-"""`5spot init --nodes` and the real `kubectl apply`: right after the CRDs, twice, and after edits."""
+"""`5spot init` with the real `kubectl apply`, and on a server that has the kubeconfig of k0s."""
 
 import json
+import os
+import subprocess
+from pathlib import Path
 
-from tests.cli.running import manifests, run
+import pytest
+
+from tests.cli.running import FIVESPOT, manifests, run
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 
 OPTIONS = ("--program", "steam")
@@ -30,3 +35,15 @@ def test_pipe_can_be_repeated_and_keeps_edits(start_control_plane: StartControlP
     ):
         plane.kubectl("patch", name, "--type=merge", "-p", json.dumps({"spec": spec}))
     assert pipe("desk-7,desk-8") == {"out-of-hours": 2, "desk-7": 2, "desk-8": 1}
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="it mounts a folder")
+def test_server_of_k0s_gets_no_fleet_without_its_cluster(tmp_path: Path) -> None:
+    script = 'mount -t tmpfs none /var/lib && install -D /dev/null /var/lib/k0s/pki/admin.conf && exec "$@"'
+    init = ("unshare", "--mount", "sh", "-c", script, "sh", *FIVESPOT, "init", "-", "--timezone=UTC")
+    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
+    for flags, status in (((), 1), (("--overwrite",), 0)):
+        done = subprocess.run(
+            (*init, *flags), input="node\nd1\n", env=environment, capture_output=True, text=True, check=False
+        )
+        assert (done.returncode, "KUBECONFIG=/var/lib/k0s/pki/admin.conf" in done.stderr) == (status, True)
