@@ -145,8 +145,8 @@ from fivespot.core.protocol.features import TRIGGERS
     "ignored",
     multiple=True,
     metavar="COLUMN",
-    help="This column says nothing of who is lent, when, where, or for which programs. May be repeated.  "
-    "[default: refuse an unused column that seems to]",
+    help="This column does not affect which hosts are lent, their hours, zones or programs. "
+    "May be repeated.  [default: refuse an unused column that may affect them]",
 )
 @click.option(
     "--k0s-version",

@@ -35,7 +35,7 @@ _RESPONSE_TIMEOUT: Final = 5
 
 @attrs.define
 class ClusterReading:
-    """What `5spot init` could read from a cluster.
+    """The objects that `5spot init` could read from a cluster.
 
     Attributes:
         namespace: the default namespace of the kubeconfig's context.
@@ -108,9 +108,9 @@ def read_cluster(
     try:
         asyncio.run(connect_and_read())
     except (FivespotError, TimeoutError) as error:
-        # The kubectl of k3s and of k0s finds a kubeconfig that we do not use unasked.
-        is_meant = options.cluster != ClusterAccess() or may_have_admin_kubeconfig()
-        if isinstance(error, errors.NoKubeconfig) and not is_meant:
+        # The kubectl of k3s and of k0s finds a kubeconfig that 5-Spot uses only on request.
+        expects_cluster = options.cluster != ClusterAccess() or may_have_admin_kubeconfig()
+        if isinstance(error, errors.NoKubeconfig) and not expects_cluster:
             reading.why_unread = "no kubeconfig"
         elif options.overwrite:
             reading.why_unread = one_line(str(error)) or f"no answer within {timeout_seconds} s"
@@ -126,9 +126,9 @@ async def _read_namespace(
     namespace: str,
     providers: Sequence[Manifest],
 ) -> None:
-    name = options.schedule if isinstance(options.schedule, str) else None
+    name = options.schedule_name
     objects = []
-    kinds = [*providers, *([STOCK_TYPE] if options.has_stock_hours else [])]
+    kinds = [*providers, *([STOCK_TYPE] if options.uses_stock_hours else [])]
     try:
         objects = await existing.read_namespace(gateway, namespace, kinds)
     except errors.Forbidden as error:

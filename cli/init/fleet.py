@@ -33,7 +33,7 @@ from fivespot.core.public.remarks import Level, Remark, info, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
-def for_cluster(
+def fit_to_cluster(
     options: InitOptions,
     pattern: FleetPattern,
     wanted: Output,
@@ -46,7 +46,7 @@ def for_cluster(
     output = Output(notes=wanted.notes)
     providers = [*map(reading.placed, wanted.providers)]
     for part in Output(providers=providers, machines=[*map(reading.placed, wanted.machines)]).by_namespace():
-        output += _with_schedules(options, part, reading, hour_columns)
+        output += _with_cluster_schedules(options, part, reading, hour_columns)
     stored = reading.stored
     machines = [with_defaults(it, pattern, stored, only_adds=options.only_adds) for it in output.machines]
     require_no_programs_on_windows(machines, reading.nodes or {})
@@ -54,7 +54,7 @@ def for_cluster(
     return Output(providers=output.providers, machines=machines, notes=[*output.notes, *notes])
 
 
-def _with_schedules(
+def _with_cluster_schedules(
     options: InitOptions, wanted: Output, reading: ClusterReading, hour_columns: Collection[str]
 ) -> Output:
     """Return the manifests of one namespace, with the schedules that depend on the cluster."""
@@ -65,9 +65,9 @@ def _with_schedules(
         moves = [(schedule_of(old), schedule_of(new)) for old, new in pairs if old and is_guarded]
         require_dates_kept(moves, stored, wanted.providers, datetime.now(UTC))
         return wanted
-    is_stock = bool(hour_columns) or options.has_stock_hours
+    is_stock = bool(hour_columns) or options.uses_stock_hours
     names_zone = bool(hour_columns or options.timezone)
-    if isinstance(name := options.schedule, str):
+    if name := options.schedule_name:
         unread = [f"the cluster was not read ({reading.why_unread})"] if reading.why_unread else []
         advice = "; ".join([*unread, *dict.fromkeys(reading.why_unsearched), advice_on_name(name)])
         wanted = stock_schedule.following_stored(wanted, stored, name, options.timezone, advice)
@@ -78,7 +78,7 @@ def _with_schedules(
         wanted = stock_schedule.with_stored_hours(wanted, stored, knows_zone=names_zone or zone is not None)
     if is_guarded:
         stock_schedule.require_no_hours_replaced(wanted, stored, is_stock=is_stock, names_zone=names_zone)
-    if options.only_adds and (is_stock or isinstance(name, str)):  # do not apply the cluster's own again
+    if options.only_adds and (is_stock or name):  # omit the copy of a stored schedule
         return attrs.evolve(wanted, providers=[it for it in wanted.providers if key_of(it) not in stored])
     return wanted
 
@@ -110,9 +110,8 @@ def print_fleet(
         *agent_notes(lent.machines),
         *taint_notes(lent.machines),
     ]
-    if pattern.providers and key_of(pattern.providers[0]) in (
-        key_of(it) for it in lent.providers if not is_generated(it)
-    ):
+    of_user = {key_of(it) for it in lent.providers if not is_generated(it)}
+    if pattern.providers and key_of(pattern.providers[0]) in of_user:
         text = f"the machines obey {schedule_of(pattern.machine)[1]}: {hours_text(pattern.providers[0])}"
         remarks.append(info("ScheduleOfFile", "", text))
     if reading.why_unread:

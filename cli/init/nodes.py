@@ -1,7 +1,7 @@
 """`5spot init --nodes`: a machine for each Node that is named, or matches a label selector."""
 
 from fivespot.cli.init.cluster import list_nodes, read_cluster
-from fivespot.cli.init.fleet import for_cluster, print_fleet
+from fivespot.cli.init.fleet import fit_to_cluster, print_fleet
 from fivespot.cli.init.options import InitOptions, require_agent
 from fivespot.cli.init.pattern import pattern_for_hosts
 from fivespot.cli.init.rules.addition import only_new_objects
@@ -23,16 +23,15 @@ def print_machines(options: InitOptions, pattern: FleetPattern) -> None:
     require_agent(options, pattern, has_programs=False)
     pattern, label_notes = without_host_metadata(pattern, rows=(), label_columns=(), keys=options.labels)
     nodes = list_nodes(options.cluster)
-    names, choice_notes = select_node_names(
-        options.nodes, {name: labels_of(it) for name, it in nodes.items()}
-    )
+    node_labels = {name: labels_of(node) for name, node in nodes.items()}
+    names, choice_notes = select_node_names(options.nodes, node_labels)
     lendable_nodes, refusal_notes = lendable([read_node(nodes[name]) for name in names])
     echo_remarks([*label_notes, *choice_notes, *refusal_notes])
     machines = [for_node(pattern.machine, node.name) for node in lendable_nodes]
     providers = in_namespace(pattern.providers, pattern.machine["metadata"].get("namespace"))
     wanted = Output(providers=providers, machines=machines)
     reading = read_cluster(options, pattern, wanted, nodes=nodes)
-    output = for_cluster(options, pattern, wanted, reading, node_labels=options.labels)
+    output = fit_to_cluster(options, pattern, wanted, reading, node_labels=options.labels)
     if not options.overwrite:
         output = only_new_objects(output, reading.views, reading.stored)
     if not output.machines:

@@ -72,7 +72,12 @@ class InitOptions:
         return isinstance(self.schedule, ScheduleFile)
 
     @property
-    def has_stock_hours(self) -> bool:
+    def schedule_name(self) -> str | None:
+        """The value of `--schedule`, unless it names a file."""
+        return self.schedule if isinstance(self.schedule, str) else None
+
+    @property
+    def uses_stock_hours(self) -> bool:
         """Whether no option gives the machines a schedule."""
         return self.schedule is None and self.like is None
 
@@ -196,7 +201,7 @@ def require_fitting_options(options: InitOptions, sheet: BinaryIO | None) -> Non
     if options.like is not None:
         _refuse("--like", "it takes the version from its file", {"--k0s-version": options.k0s_version})
     if options.schedule_by is not None and not options.has_schedule_file:
-        why = f"; {advice_on_name(options.schedule)}" if isinstance(options.schedule, str) else ""
+        why = f"; {advice_on_name(options.schedule_name)}" if options.schedule_name else ""
         raise click.UsageError(
             f"--schedule-by needs --schedule with a file or a folder of the schedules{why}"
         )
@@ -236,8 +241,9 @@ def require_agent(options: InitOptions, pattern: FleetPattern, *, has_programs: 
         "--away-for": options.away_for,
         "--keep-awake": options.keep_awake,
         "--wake-up": options.wake_up,
+        "--owner-first": options.owner_first,
     }
-    given = [option for option, value in (values | {"--owner-first": options.owner_first}).items() if value]
+    given = [option for option, value in values.items() if value]
     if given and not has_programs and not needs_agent(pattern.machine):
         programs = "--program NAME" if options.nodes else "the column programs"
         triggers = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)

@@ -71,9 +71,8 @@ def _file_pattern(options: InitOptions, path: str) -> FleetPattern:
     fleet = Fleet.from_documents(documents, problems, options.allowed)
     require_valid_fleet(fleet, [path], done="printed")
     for_nodes = bool(options.nodes) if options.nodes or options.cluster_name else None
-    pattern, state = without_state(
-        pattern_in([it.body for it in documents], fleet, path, for_nodes=for_nodes)
-    )
+    bodies = [document.body for document in documents]
+    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     name = pattern.machine["metadata"]["name"]
     if state:
         text = f"these are not copied, also not to {name} itself: {', '.join(state)}"

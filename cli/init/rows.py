@@ -1,4 +1,4 @@
-"""Read the file of `5spot init SHEET`, and find out what the options make of each column."""
+"""Read the file of `5spot init SHEET`, and decide the use of each column."""
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence

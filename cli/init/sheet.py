@@ -10,7 +10,7 @@ from typing import BinaryIO
 import attrs
 
 from fivespot.cli.init.cluster import ClusterReading, read_cluster
-from fivespot.cli.init.fleet import for_cluster, print_fleet
+from fivespot.cli.init.fleet import fit_to_cluster, print_fleet
 from fivespot.cli.init.options import InitOptions, require_agent
 from fivespot.cli.init.pattern import pattern_for_hosts
 from fivespot.cli.init.rows import Columns, read_rows, way_problems
@@ -62,11 +62,13 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
         to_read = attrs.evolve(wanted, machines=[each.machine for each in row_machines])
         reading = read_cluster(options, pattern, to_read, also=namespaces)
     except FivespotError:
-        _require_no(problems)
+        _end_if_problems(problems)
         raise
-    _require_no([*problems, *_cluster_problems(sheet, columns, row_machines, reading)])
+    _end_if_problems([*problems, *_cluster_problems(sheet, columns, row_machines, reading)])
     node_labels = [key for key in options.labels if column_name(key) not in columns.labels]
-    lent = for_cluster(options, pattern, wanted, reading, node_labels=node_labels, hour_columns=columns.hours)
+    lent = fit_to_cluster(
+        options, pattern, wanted, reading, node_labels=node_labels, hour_columns=columns.hours
+    )
     others = _switched_off(options, pattern, lent, left_out, selection, reading)
     if not lent.machines and not others.machines:
         echo_remarks(others.notes)
@@ -89,7 +91,7 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     print_fleet(options, pattern, lent, others, reading, keeps_namespace=pattern.is_plain or any(named))
 
 
-def _require_no(problems: Sequence[Problem]) -> None:
+def _end_if_problems(problems: Sequence[Problem]) -> None:
     require_no_problems(sorted(problems, key=lambda problem: problem.line), done="printed")
 
 
@@ -132,10 +134,10 @@ def _header_problems(
     yield from row_selection.selection_problems(sheet, selection)
     # The schedules of `--schedule-by` have their own zones.
     in_use = [*columns.known, *([ZONE] if columns.schedule else [])]
-    zone = options.timezone or (local_zone() if options.has_stock_hours and not columns.hours else None)
+    zone = options.timezone or (local_zone() if options.uses_stock_hours and not columns.hours else None)
     yield from column_problems(sheet, selection.chosen, columns.unused, in_use, zone, datetime.now(UTC))
     has_other_hours = options.has_schedule_file or not all(map(has_stock_hours, pattern.providers))
-    if columns.hours and isinstance(options.schedule, str):
+    if columns.hours and options.schedule_name:
         remedy = "--schedule NAME may be other hours, or a freeze; give a freeze as --schedule FILE"
         yield sheet.column_problem(columns.hours[0], remedy)
     elif ZONE in columns.hours and HOURS not in columns.hours and has_other_hours:

@@ -14,7 +14,6 @@ from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.linting.addresses import REMEDY, unusable_kind
 
 HOST_SPEC_PATH: Final = "spec.infrastructureSpec.spec"
-REQUIRED: Final = ("name", "address")
 NODE_HEADINGS: Final = ("node", "node_name", "nodename")
 _EXPORTED_NAMES: Final = (
     "asset_name",

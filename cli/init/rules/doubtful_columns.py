@@ -1,4 +1,4 @@
-"""Find the unused columns that evidently say who is lent, when, where, or for which programs.
+"""Find the unused columns that seem to choose hosts, or to give their hours, zones or programs.
 
 A fleet without such a column would not be the sheet's, so the user has to use it or to `--ignore` it. The
 evidence is a heading, or the sort of the cells. A rule for all unused columns would refuse every export.
@@ -38,7 +38,7 @@ _FILLERS: Final = (
     "|host|node|machine|desk|computer|pc|owner|pool|cluster|fleet|5spot|yn|yes|true|false){0,4}"
 )
 _NEGATIVE: Final = "out|no|n.?t|never|dis|inactive|ex|skip|ignore|omit|kill"
-"""Under a heading on who is lent, these parts make a yes keep the host out."""
+"""Parts of a heading such as `Opt out`, under which a yes keeps the host out."""
 _PROGRAMS: Final = r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*"
 _OPTIONS: Final = (
     "on_?(unlock|load)|away_?for|keep_?awake|wake_?up|owner_?first|rejoin(_?after)?|taints?"
@@ -72,7 +72,7 @@ def column_problems(
             remedy = "it has values, but no heading; write one, or put a whole list into one cell"
             yield sheet.column_problem(column, remedy)
             continue
-        if _says_who(sheet, chosen, column):
+        if _may_choose_rows(sheet, chosen, column):
             doubt = f"which hosts to lend; if so, add --only {shlex.quote(f'{heading}=VALUE')}"
         else:
             doubt = _doubt(heading, cells, in_use) if cells else ""
@@ -88,7 +88,7 @@ def _has_word(words: str, heading: str) -> bool:
     return re.search(f"(?<![a-z])({words})(?![a-z])", column_name(heading)) is not None
 
 
-def _says_who(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> bool:
+def _may_choose_rows(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> bool:
     heading = sheet.heading(column)
     # Drop a remark in brackets. Drop the separators too, because `DoNotLend` has none.
     letters = re.sub(r"\([^()]*\)|\[[^][]*\]|[\W_]", "", heading.lower())
@@ -166,7 +166,10 @@ def _has_hours(cell: str) -> bool:
 
 
 def _has_days(cell: str) -> bool:
-    return not _corrections([cell], read_days) and len(read_days(cell)) > 1  # `Sun` may be a vendor
+    try:
+        return len(read_days(cell)) > 1  # `Sun` may be a vendor
+    except ValueError:
+        return False
 
 
 def _doubt_of_places(heading: str, cells: Sequence[str], assumed_zone: str | None, now: datetime) -> str:

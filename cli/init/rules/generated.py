@@ -38,7 +38,7 @@ def hours_without_owner() -> NamedHours:
     return NamedHours(generated(NO_OWNER, {"timezone": "UTC", "windows": [always]}), "no owner, always lent")
 
 
-def both(hours: Manifest, condition: Manifest) -> Manifest:
+def with_condition(hours: Manifest, condition: Manifest) -> Manifest:
     """Return the composite of a row's `hours` and a reference to a further condition."""
     name = f"{hours['metadata']['name']}-and-{condition['name']}"
     return generated(name, {"allOf": [reference_to(hours), dict(condition)]}, COMPOSITE.name)

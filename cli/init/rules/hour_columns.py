@@ -11,11 +11,11 @@ from fivespot.cli.init.rules.columns import DAYS, HOUR_COLUMNS, HOURS, ZONE, pro
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Key, Manifest, Output, key_of, reference_to
 from fivespot.cli.init.rules.generated import (
     NamedHours,
-    both,
     generated,
     has_owner,
     hours_outside,
     hours_without_owner,
+    with_condition,
 )
 from fivespot.cli.init.rules.manifests import RowMachine, in_namespace
 from fivespot.cli.init.rules.pattern import with_value
@@ -111,7 +111,7 @@ def with_hours(
     for each in row_machines:
         schedules = [hours[each.row.line].schedule]
         if has_condition:
-            schedules.append(both(schedules[0], each.machine["spec"]["schedule"]))
+            schedules.append(with_condition(schedules[0], each.machine["spec"]["schedule"]))
         if (each.namespace, key_of(schedules[-1])) not in providers:
             providers |= {(each.namespace, key_of(it)): it for it in in_namespace(schedules, each.namespace)}
         machine = with_value(each.machine, "spec.schedule", reference_to(schedules[-1]))

@@ -23,6 +23,11 @@ _HOST_STATE_DEFAULTS: Final = {f"spec.{key}": usual for key, usual in SWITCHES.i
 """The fields that hold the present state of one host, with their defaults."""
 
 
+def own_namespace(schedule: Provider) -> str | None:
+    """Return the namespace that the manifest of a schedule names, if any."""
+    return schedule.body["metadata"].get("namespace") or None
+
+
 @attrs.frozen
 class OfferedSchedules:
     """The schedules in the `file` of `--schedule`."""
@@ -33,7 +38,7 @@ class OfferedSchedules:
     @property
     def namespaces(self) -> set[str | None]:
         """The namespaces that the schedules name; None is for those that name none."""
-        return {provider.body["metadata"].get("namespace") or None for provider in self.providers}
+        return {*map(own_namespace, self.providers)}
 
 
 @attrs.frozen

@@ -92,7 +92,7 @@ def ends_holds(machine: Manifest) -> bool:
 
 def needs_agent(machine: Manifest) -> bool:
     """Whether the machine has a program or a trigger."""
-    return bool(machine["spec"].get("killIfCommands") or trigger_options(machine))
+    return bool(machine["spec"].get("killIfCommands") or trigger_flags(machine))
 
 
 def requires_agent(machine: Manifest) -> bool:
@@ -118,7 +118,7 @@ def agent_notes(machines: Sequence[Manifest]) -> Iterator[Remark]:
         if not ends_holds(machine):
             release = f"run `5spot reclaim release`, or use --rejoin {_NEXT_WINDOW}"
             yield step("ReleaseHolds", f"after a reclaim, {release}; else the machine stays out")
-        if away_for(machine) and not trigger_options(machine):
+        if away_for(machine) and not trigger_flags(machine):
             away = "the owner is away while no listed program runs, even at the desk"
             yield note("AwayWithoutTrigger", "", away, f"{UNLOCK.option} changes that")
 
@@ -127,7 +127,7 @@ def _has_rejoin_rule(machine: Manifest) -> bool:
     return any(_reclaim_spec(machine).get(key) for key in _REJOIN_FIELDS)
 
 
-def trigger_options(machine: Manifest) -> set[str]:
+def trigger_flags(machine: Manifest) -> set[str]:
     """Return the options for the machine's triggers, such as `--on-unlock`."""
     return {trigger.option for trigger in TRIGGERS if _reclaim_spec(machine).get(trigger.field)}
 

@@ -17,13 +17,8 @@ from fivespot.cli.init.rules.existing import Key, Manifest, Output, key_of, refe
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
-from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, with_value
-from fivespot.cli.init.rules.schedule_file import (
-    copies_of,
-    copy_warnings,
-    in_namespace_of_file,
-    own_namespace,
-)
+from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, own_namespace, with_value
+from fivespot.cli.init.rules.schedule_file import copies_of, copy_warnings, in_namespace_of_file
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider

@@ -15,7 +15,13 @@ from fivespot.cli.init.rules.existing import (
     reference_to,
     references_of,
 )
-from fivespot.cli.init.rules.pattern import FleetPattern, default_pattern, schedules_with_members, with_value
+from fivespot.cli.init.rules.pattern import (
+    FleetPattern,
+    default_pattern,
+    own_namespace,
+    schedules_with_members,
+    with_value,
+)
 from fivespot.cli.init.rules.portable import portable_manifest
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.kubernetes.bodies import labels_of
@@ -54,11 +60,6 @@ def with_schedule_of_file(
     copies, warnings = copies_of([schedule], providers, now)
     warnings += copy_warnings([schedule], machine["metadata"].get("namespace"))
     return attrs.evolve(pattern, machine=machine, providers=tuple(copies)), warnings
-
-
-def own_namespace(schedule: Provider) -> str | None:
-    """Return the namespace that the manifest of a schedule names, if any."""
-    return schedule.body["metadata"].get("namespace") or None
 
 
 def in_namespace_of_file(machine: Manifest, namespace: str | None) -> Manifest:

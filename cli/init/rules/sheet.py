@@ -17,9 +17,9 @@ import enum
 import io
 import re
 import shlex
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, zip_longest
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, Protocol
 
 import attrs
 
@@ -43,8 +43,12 @@ _INVISIBLE: Final = re.compile("[\u200b\ufeff\x1a]")
 _COMMENT: Final = re.compile(r"#|//|(?:;|--|/\*|<!--)\W*\w")
 _FORMULA_ERROR: Final = re.compile(r"#(?:[^a-z#\s]+[!?]|N/?[AV])")
 _NODE_NAME: Final = re.compile(r"[A-Za-z0-9][\w.-]*")
-type _RowTest = Callable[..., bool]
-"""Whether the `cells` of a line look like a host. With `is_ditto`, weaker evidence is enough."""
+
+
+class _RowTest(Protocol):
+    """Tests whether the cells of a line look like a host. With `is_ditto`, weaker evidence is enough."""
+
+    def __call__(self, cells: Sequence[str], *, is_ditto: bool) -> bool: ...
 
 
 class BadSheet(FivespotError):  # noqa: N818 - a fact about the file

@@ -91,7 +91,10 @@ def switched_off(
         elif all(machine["spec"].get(field, usual) == usual for field, usual in SWITCHES.items()):
             metadata = machine["metadata"]
             others[metadata["namespace"], _is_chosen_by(_record_of(machine), row)].append(metadata["name"])
-    notes = [_stays_lent(names, at, kubectl_flags, is_chosen=it) for (at, it), names in others.items()]
+    notes = [
+        _stays_lent(names, namespace, kubectl_flags, is_chosen=is_chosen)
+        for (namespace, is_chosen), names in others.items()
+    ]
     if listed := join_first_names(names_of(own), MAX_NAMES_PER_NOTE):
         notes.append(info("SwitchedOff", "", f"switched off: {listed}"))
     return Output(machines=[*map(_disabled, own)], notes=notes)

@@ -108,9 +108,8 @@ def taint_notes(machines: Sequence[Manifest]) -> list[Remark]:
     ]
     has_tainted = len(untainted) < len(machines)
     if has_tainted:
-        notes.append(
-            step("TolerateTaint", f"let pods tolerate {TAINT}; keep one untainted worker for CoreDNS")
-        )
+        remedy = f"let pods tolerate {TAINT}; keep one untainted worker for CoreDNS"
+        notes.append(step("TolerateTaint", remedy))
     if untainted:
         hosts = join_first_names(untainted, MAX_NAMES_PER_NOTE) if has_tainted else "these hosts"
         notes.append(step("AddTaint", f"add --taint, or any pod may run on {hosts}; see {_PAGE}"))
