@@ -62,9 +62,14 @@ class Telemetry:
             self.reason = reason
             self.log("info", f"detector {name}: {reason}")
 
+    def _checks(self) -> list[Check]:
+        # The port is served before the daemon's first step.
+        problems = self._problems.copy() or {"start": "the agent has not started to watch yet"}
+        return [Check(*item) for item in problems.items()]
+
     def readiness(self) -> tuple[int, str]:
         """Return the HTTP code and the text of /readyz."""
-        code, text = answer([Check(*item) for item in self._problems.items()], verbose=True)
+        code, text = answer(self._checks(), verbose=True)
         return code, f"{text.rstrip()}\ndetector {self.detector}: {self.reason}\n"
 
     def metrics(self) -> str:
@@ -73,7 +78,7 @@ class Telemetry:
             f"{name}={json.dumps(value, ensure_ascii=False)}"
             for name, value in (("version", VERSION), ("detector", self.detector), ("reason", self.reason))
         )
-        ready = int(not any(self._problems.values()))
+        ready = int(not any(check.problem for check in self._checks()))
         return (
             f"# TYPE fivespot_agent_info gauge\nfivespot_agent_info{{{labels}}} 1\n"
             f"# TYPE fivespot_agent_ready gauge\nfivespot_agent_ready {ready}\n"

@@ -24,6 +24,12 @@ def test_only_a_change_is_logged() -> None:
     ]
 
 
+def test_agent_is_unready_until_a_part_has_reported() -> None:
+    telemetry = Telemetry(as_json=False, stream=io.StringIO())
+    assert telemetry.page("/readyz")[0] == 503
+    assert "fivespot_agent_ready 0\n" in telemetry.metrics()
+
+
 def test_one_problem_makes_the_agent_unready(request: pytest.FixtureRequest) -> None:
     telemetry = Telemetry(as_json=False, stream=io.StringIO())
     server = telemetry.serve("127.0.0.1", 0)

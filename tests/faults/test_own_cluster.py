@@ -39,8 +39,8 @@ async def test_controller_needs_no_cluster_api(here: Lab) -> None:
     for (_, label), _ in here.management.world.store.items("customresourcedefinitions.apiextensions.k8s.io"):
         if label.endswith(CAPI_GROUP):
             here.delete_kind(label)
-    process = Process(here.gateway, asyncio.Event(), Metrics(), here.clock, [here.controller])
     await here.start_controller()
+    process = Process(here.gateway, asyncio.Event(), Metrics(), here.clock, controllers=[here.controller])
     for _ in range(2):
         await here.rest(5)
         assert not [check for check in await readiness(process) if check.problem]

@@ -40,7 +40,7 @@ class Controller(Protocol):
         """Start no more reconciles. `run` returns when those in flight have finished."""
 
     def checks(self) -> list[Check]:
-        """Return the checks that have to pass for the process to be ready."""
+        """Return the checks that have to pass for the process to be ready; none before the watches start."""
 
 
 @attrs.frozen(kw_only=True)
@@ -231,9 +231,11 @@ async def no_election() -> None:
 async def readiness(process: Process) -> Sequence[Check]:
     """Return the checks of /readyz."""
     checks = [await _check_api_server(process.gateway)]
-    for controller in process.controllers:
-        checks += controller.checks()
-    return checks
+    by_controller = [controller.checks() for controller in process.controllers]
+    # The port is served before the controllers exist, and they have no checks until they watch.
+    if not by_controller or not all(by_controller):
+        checks.append(Check("start", "the watches have not started yet"))
+    return [*checks, *(check for each in by_controller for check in each)]
 
 
 async def _check_api_server(gateway: Gateway) -> Check:

@@ -8,7 +8,14 @@ import pytest
 
 from fivespot.adapters.kube.client.errors import LeadershipLost
 from fivespot.adapters.kube.runtime.election.election_state import Timing
-from fivespot.adapters.kube.runtime.manager import FINISH_SECONDS, Election, Process, identity, lead
+from fivespot.adapters.kube.runtime.manager import (
+    FINISH_SECONDS,
+    Election,
+    Process,
+    identity,
+    lead,
+    readiness,
+)
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
 from tests.adapters.kube.leases import NAME, NAMESPACE, LeaseServer
@@ -40,7 +47,7 @@ class Work:
         self.stopped.set()
 
     def checks(self) -> list[Check]:
-        return []
+        return [Check("work")] if self.standing.is_set() else []
 
 
 Scenario = Callable[[LeaseServer, Work, asyncio.Event, "asyncio.Task[None]"], Coroutine[Any, Any, None]]
@@ -149,6 +156,24 @@ def test_work_begins_at_once_without_an_election() -> None:
         assert leases.lease is None
 
     led(scenario, enabled=False)
+
+
+def test_process_is_ready_only_when_each_controller_watches() -> None:
+    async def whole() -> None:
+        async with scripted(LeaseServer().handler) as server, connected(server) as gateway:
+            process = Process(gateway, asyncio.Event(), Metrics())
+
+            async def has_started() -> bool:
+                return not any(it.problem for it in await readiness(process) if it.name != "api")
+
+            assert not await has_started()
+            first, second = process.controllers = [Work(), Work()]
+            first.standing.set()
+            assert not await has_started()
+            second.standing.set()
+            assert await has_started()
+
+    asyncio.run(whole())
 
 
 @pytest.mark.parametrize(
