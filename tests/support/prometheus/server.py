@@ -6,7 +6,7 @@ import ssl
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
-from urllib.error import URLError
+from urllib.error import HTTPError, URLError
 from urllib.parse import quote
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
@@ -105,5 +105,8 @@ class PrometheusServer(StoppedAtTheEnd):
     def _ready(self) -> bool:
         try:
             return bool(self._get("/-/ready"))
+        except HTTPError as not_ready:
+            not_ready.close()  # it is an open response, and its ResourceWarning would fail a test
+            return False
         except URLError:
             return False
