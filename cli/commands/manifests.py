@@ -5,14 +5,13 @@ from datetime import timedelta
 from typing import Any
 
 import click
-import yaml
 
 from fivespot.adapters.files.installation import shipped_objects
 from fivespot.cli.shared.installation.rules.settings import configured, for_trial, with_grace_limit
 from fivespot.cli.shared.installation.rules.systemd import for_systemd
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import SPAN
-from fivespot.cli.shared.printing.output import echo_json_list, output_option
+from fivespot.cli.shared.printing.output import echo_manifests, output_option
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import crd, kinds
 
@@ -97,12 +96,14 @@ def command(
             raise click.UsageError(
                 "--borrower-role prints no installation: run the command again for the rest"
             )
-        _echo(shipped_objects("borrower-role"), output)
+        echo_manifests(shipped_objects("borrower-role"), output)
         return
     if grace_limit is not None:
         if installs:
             raise click.UsageError("--grace-limit prints only its policy: run the command again for the rest")
-        _echo(with_grace_limit(shipped_objects("grace-limit"), int(grace_limit.total_seconds())), output)
+        echo_manifests(
+            with_grace_limit(shipped_objects("grace-limit"), int(grace_limit.total_seconds())), output
+        )
         return
     if trial and (image is not None or lend_nodes or node_agent):
         message = "--trial prints no pods and no bindings: remove --image, --lend-nodes and --node-agent"
@@ -120,7 +121,7 @@ def command(
     documents = [configured(each, image or "", allowed) for each in objects]
     if image is None:
         documents = for_trial(documents) if trial else for_systemd(documents)
-    _echo(documents, output)
+    echo_manifests(documents, output)
 
 
 def _objects(allowed: AllowedGroups, node_agent: str | None, *, lend_nodes: bool) -> list[dict[str, Any]]:
@@ -130,10 +131,3 @@ def _objects(allowed: AllowedGroups, node_agent: str | None, *, lend_nodes: bool
     if lend_nodes:
         objects += shipped_objects("own-cluster")
     return objects + shipped_objects("roles")
-
-
-def _echo(documents: list[dict[str, Any]], output: str) -> None:
-    if output == "json":
-        echo_json_list(documents)
-    else:
-        click.echo(yaml.safe_dump_all(documents, sort_keys=False, allow_unicode=True, width=1000), nl=False)

@@ -5,13 +5,12 @@ import base64
 import tempfile
 from typing import Final
 
-import yaml
-
 from fivespot.adapters.kube.client.config.context import Context
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import SECRETS
 from fivespot.adapters.kube.client.service_account import single_context
+from fivespot.cli.shared.printing.output import yaml_text
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import CONTROLLER_TOKEN, SYSTEM_NAMESPACE
@@ -41,7 +40,7 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
         "proxy-url": context.proxy,
     }
     user = {"token": base64.b64decode(data["token"]).decode()}
-    text = yaml.safe_dump(single_context({key: value for key, value in cluster.items() if value}, user))
+    text = yaml_text(single_context({key: value for key, value in cluster.items() if value}, user))
     await _require_accepted(text, context.server)
     return text
 
