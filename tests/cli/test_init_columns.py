@@ -56,6 +56,13 @@ def test_column_is_refused_until_it_is_ignored(tmp_path, subtests):
         ("Site", "Vancouver|Remote", "write America/Vancouver into"),
         ("Farm", "Yes (email 3/9)|No - refused", "--only"),
         ("Owner agreed", "1|0", "--only"),
+        ("Farm", "1|0|", "--only Farm=VALUE"),
+        ("Status", "1|0", "--only Status=VALUE"),
+        ("Status", "Deployed|Retired", "not to lend line 3 ('Retired'); if so, write #"),
+        ("Status", "Active|In repair", "line 3"),
+        ("Notes", "Kim opted out in May|", "line 2"),
+        ("Notes", "new disk|DO NOT LEND - thesis", "line 3"),
+        ("Notes", "don\u2019t borrow|", "line 2"),
         ("Lend?", "no|no", "--only"),
         ("Opt out", "yes|yes", "--only"),
         ("Disabled", "True|True", "--only"),
@@ -96,12 +103,22 @@ def test_innocent_cells_pass(tmp_path, subtests):
         ("Seat", "2-14|3-15|10-12"),
         ("Wing", "North|West"),
         ("GPUs", "0|1"),
+        ("Floor", "0|1"),
+        ("GPU count", "0|1"),
+        ("Rack", "0|1|2"),
+        ("Status", "Deployed|Ready to Deploy"),
+        ("Secure boot", "Enabled|Disabled"),
+        ("Notes", "from a retired colleague|cannot run Blender|a student borrowed the mouse"),
         ("Power-on hours", "1200|80"),
         ("Bought", "2024-09-17|Sep-17"),
         ("City", "Reykjavik|Accra"),
     ):
         with subtests.test(heading):
             assert says(with_column(tmp_path, heading, cells), "ColumnsIgnored", heading)
+
+
+def test_cell_that_forbids_lending_passes_once_its_row_is_left_out(tmp_path):
+    assert names(of_sheet(tmp_path, "node,Status\nd1,Active\n#d2,Retired\n"))[1:] == ["d1"]
 
 
 def test_places_pass_beside_zones_or_as_one_site(tmp_path):

@@ -22,6 +22,8 @@ from tests.cli.running import one_line, run
         "nocase:VS Code",
         "blender 4.2",
         "R CMD check",
+        "Python",
+        "python",
     ],
 )
 def test_entry_is_refused_with_an_escape(tmp_path: Path, entry: str) -> None:
@@ -39,6 +41,7 @@ def test_entry_is_refused_with_an_escape(tmp_path: Path, entry: str) -> None:
 def test_commands_and_files_are_spared() -> None:
     spared = ["ollama serve", "npm start", "SteamLaunch AppId=", "Blender -b", "Rscript fit.R", "Nuke"]
     spared += ["Salt Mine.exe", "/opt/My App/run", r"C:\Program Files\Go", "except:VS Code", "samegame"]
+    spared += ["python3", "ipython", "python train.py", "except:python"]
     assert [*filter(why_no_program, spared)] == []
 
 

@@ -17,6 +17,7 @@ from typing import Final
 from fivespot.cli.init.rules.answers import ANSWERS, NO, YES
 from fivespot.cli.init.rules.column_lookup import caseless
 from fivespot.cli.init.rules.columns import DAYS, HOURS, ZONE
+from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.programs import require_programs
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name
 from fivespot.cli.init.rules.spelling import with_plain_separators
@@ -39,6 +40,12 @@ _FILLERS: Final = (
 )
 _NEGATIVE: Final = "out|no|n.?t|never|dis|inactive|ex|skip|ignore|omit|kill"
 """Parts of a heading such as `Opt out`, under which a yes keeps the host out."""
+_COUNTS: Final = "(?!status)[a-z]+[^s_]s|count|number|floor|level"
+"""Words of a heading under which 1 and 0 are numbers, as in `GPUs`; elsewhere they may be yes and no."""
+_NOT_TO_LEND: Final = re.compile(
+    r"\bopt(ed|s)?.?out\b|\b((can)?not|(do|ca)n.?t|never) (be |to )?(lend|lent|borrow)"
+    r"|^(retired|decommissioned|excluded|inactive|(in|under) repair|out of service)\b"
+)
 _PROGRAMS: Final = r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*"
 _OPTIONS: Final = (
     "on_?(unlock|load)|away_?for|keep_?awake|wake_?up|owner_?first|rejoin(_?after)?|taints?"
@@ -75,7 +82,7 @@ def column_problems(
         if _may_choose_rows(sheet, chosen, column):
             doubt = f"which hosts to lend; if so, add --only {shlex.quote(f'{heading}=VALUE')}"
         else:
-            doubt = _doubt(heading, cells, in_use) if cells else ""
+            doubt = _doubt_of_cell(chosen, column) or (_doubt(heading, cells, in_use) if cells else "")
         if doubt := doubt or _doubt_of_places(heading, _sample(without_zone, column), zone, now):
             yield sheet.column_problem(column, f"this column may say {doubt}")
 
@@ -102,10 +109,18 @@ def _may_choose_rows(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> b
     # A reason may follow an answer, as in `No - refused`; but `No GPU` is none.
     cells = [re.split(r" ?[(,:]| - ", caseless(row.cells.get(column, "")))[0] for row in sheet.rows]
     has_both = not YES.isdisjoint(cells) and not NO.isdisjoint(cells)
-    has_answers = has_both or 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells))
+    is_flag = {*cells} - {""} == {"0", "1"} and not _has_word(_COUNTS, heading)
+    has_answers = has_both or is_flag or 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells))
     # Active Directory and Snipe-IT export flags that no host has.
     is_unset_flag = {*cells} == {"false"} or letters in ("byod", "requestable")
     return is_on_lending or (has_answers and not is_unset_flag) or heading.endswith(("?", "\uff1f"))
+
+
+def _doubt_of_cell(chosen: Sequence[SheetRow], column: str) -> str:
+    rows = [row for row in chosen if _NOT_TO_LEND.search(caseless(row.cells.get(column, "")))]
+    cells = join_in_order([*map(short_repr_for_message, _sample(rows, column))], 5)
+    lines = line_ranges([row.line for row in rows]) if rows else ""
+    return lines and f"not to lend {lines} ({cells}); if so, write # before the name"
 
 
 def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:

@@ -37,6 +37,11 @@ def why_no_program(entry: str) -> str:
     if _NO_PROGRAM.fullmatch(entry) or is_placeholder(entry):
         literal = ARGV_PREFIX if " " in entry else EXACT
         return f"it would be read as a program; write the programs themselves, or else {literal}{entry}"
+    if entry.lower() == "python":
+        return (
+            "it misses a start as python3, and the entry python3 also matches services of the system; "
+            f"list the owner's scripts, add --on-load, or else {EXACT}python"
+        )
     remark = product_name_remark(entry)
     return remark.message if remark is not None and remark.level is Level.WARNING else ""
 
