@@ -6,11 +6,11 @@ import ssl
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
-from urllib.error import HTTPError, URLError
 from urllib.parse import quote
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
 from fivespot.cli.sandbox.apiserver.certs import Credential
+from tests.support.controlplane.health import answers
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.processes import StoppedAtTheEnd, SupervisedProcesses
 from tests.support.controlplane.waiting import wait_until
@@ -34,8 +34,8 @@ class PrometheusServer(StoppedAtTheEnd):
         self, program: Path, credential: Credential, ca: bytes, jobs: Sequence[object] = (), **config: object
     ) -> None:
         self._program = program
-        trusted = ssl.create_default_context(cadata=ca.decode())
-        self._http = build_opener(ProxyHandler({}), HTTPSHandler(context=trusted))
+        self._tls = ssl.create_default_context(cadata=ca.decode())
+        self._http = build_opener(ProxyHandler({}), HTTPSHandler(context=self._tls))
         self._port = free_ports(1)[0]
         self.url = f"https://localhost:{self._port}"
         self.desk = DeskExporter()
@@ -65,7 +65,12 @@ class PrometheusServer(StoppedAtTheEnd):
         self._processes.start(
             _NAME, [str(self._program), *(f"--{name}={value}" for name, value in options.items())]
         )
-        wait_until(self._ready, seconds=30, what="Prometheus is ready", every=0.1)
+        wait_until(
+            lambda: answers(self._port, "/-/ready", self._tls),
+            seconds=30,
+            what="Prometheus is ready",
+            every=0.1,
+        )
 
     def stall(self) -> None:
         """Stop the process with SIGSTOP. The kernel still accepts connections, but nothing answers."""
@@ -101,12 +106,3 @@ class PrometheusServer(StoppedAtTheEnd):
         with self._http.open(f"{self.url}{path}", timeout=240) as response:
             text: str = response.read().decode()
         return text
-
-    def _ready(self) -> bool:
-        try:
-            return bool(self._get("/-/ready"))
-        except HTTPError as not_ready:
-            not_ready.close()  # it is an open response, and its ResourceWarning would fail a test
-            return False
-        except URLError:
-            return False
