@@ -63,7 +63,7 @@ class Telemetry:
             self.log("info", f"detector {name}: {reason}")
 
     def _checks(self) -> list[Check]:
-        # The port is served before the daemon's first step.
+        # The server's thread calls this, also before the daemon's first step has set any part.
         problems = self._problems.copy() or {"start": "the agent has not started to watch yet"}
         return [Check(*item) for item in problems.items()]
 

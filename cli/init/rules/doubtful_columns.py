@@ -81,8 +81,12 @@ def column_problems(
             continue
         if _may_choose_rows(sheet, chosen, column):
             doubt = f"which hosts to lend; if so, add --only {shlex.quote(f'{heading}=VALUE')}"
+        elif rows := [row for row in chosen if _NOT_TO_LEND.search(caseless(row.cells.get(column, "")))]:
+            lines = line_ranges([row.line for row in rows])
+            words = join_in_order([*map(short_repr_for_message, _sample(rows, column))], 5)
+            doubt = f"not to lend {lines} ({words}); if so, write # before the name"
         else:
-            doubt = _doubt_of_cell(chosen, column) or (_doubt(heading, cells, in_use) if cells else "")
+            doubt = _doubt(heading, cells, in_use) if cells else ""
         if doubt := doubt or _doubt_of_places(heading, _sample(without_zone, column), zone, now):
             yield sheet.column_problem(column, f"this column may say {doubt}")
 
@@ -109,18 +113,11 @@ def _may_choose_rows(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> b
     # A reason may follow an answer, as in `No - refused`; but `No GPU` is none.
     cells = [re.split(r" ?[(,:]| - ", caseless(row.cells.get(column, "")))[0] for row in sheet.rows]
     has_both = not YES.isdisjoint(cells) and not NO.isdisjoint(cells)
-    is_flag = {*cells} - {""} == {"0", "1"} and not _has_word(_COUNTS, heading)
-    has_answers = has_both or is_flag or 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells))
+    is_binary = {*cells} - {""} == {"0", "1"} and not _has_word(_COUNTS, heading)
+    has_answers = has_both or is_binary or 2 * sum(cell in ANSWERS for cell in cells) > sum(map(bool, cells))
     # Active Directory and Snipe-IT export flags that no host has.
     is_unset_flag = {*cells} == {"false"} or letters in ("byod", "requestable")
     return is_on_lending or (has_answers and not is_unset_flag) or heading.endswith(("?", "\uff1f"))
-
-
-def _doubt_of_cell(chosen: Sequence[SheetRow], column: str) -> str:
-    rows = [row for row in chosen if _NOT_TO_LEND.search(caseless(row.cells.get(column, "")))]
-    cells = join_in_order([*map(short_repr_for_message, _sample(rows, column))], 5)
-    lines = line_ranges([row.line for row in rows]) if rows else ""
-    return lines and f"not to lend {lines} ({cells}); if so, write # before the name"
 
 
 def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
