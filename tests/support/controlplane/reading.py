@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from tests.support.controlplane.errors import ControlPlaneFailed
-from tests.support.controlplane.waiting import wait_until
+from tests.support.controlplane.waiting import AT_LEAST
 
 _DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 
@@ -51,24 +51,14 @@ def _resources(discovery: dict[str, Any]) -> Iterator[_Resource]:
 
 def _ask(connection: HTTPSConnection, path: str, headers: dict[str, str]) -> tuple[HTTPResponse, bytes]:
     """GET a path. Like kubectl, ask again after a Retry-After, which a server sends while a cache fills."""
-    refusals: list[tuple[HTTPResponse, bytes]] = []
-
-    def answer() -> tuple[HTTPResponse, bytes] | None:
+    deadline = time.monotonic() + AT_LEAST
+    while True:
         connection.request("GET", path, headers=headers)
         response = connection.getresponse()
         body = response.read()
-        if "Retry-After" not in response.headers:
+        if "Retry-After" not in response.headers or time.monotonic() > deadline:
             return response, body
-        refusals.append((response, body))
         time.sleep(int(response.headers["Retry-After"]))
-        return None
-
-    try:
-        return wait_until(answer, seconds=60, what=f"the answer to GET {path}")
-    except TimeoutError:
-        if not refusals:
-            raise
-        return refusals[-1]
 
 
 class Reader:
