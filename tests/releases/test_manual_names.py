@@ -46,7 +46,9 @@ def test_name_outside_the_manual_is_no_promise() -> None:
 
 
 def test_codes_of_remarks_are_recorded_with_a_release() -> None:
-    assert shown_in("", codes()) >= {"code CalendarEnds", "code FreezeLost", "code Refused"}
+    recorded = {line.removeprefix("code ") for line in shown_in("", codes())}
+    assert recorded >= {"CalendarEnds", "Refused", "KustomizationNotApplied", "HeaderRepeated", "NoLeader"}
+    assert recorded.isdisjoint({"ScheduledMachine", "NoSchedule", "EvictPod"})
 
 
 def test_removal_and_new_requirement_are_losses() -> None:
