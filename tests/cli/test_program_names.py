@@ -39,11 +39,15 @@ def test_name_of_a_product_gets_the_command_as_it_is(subtests):
 
 
 def test_right_command_gets_no_remark():
-    assert program_remarks(("npm start", "ollama serve", "java", "cargo build")) == ()
+    assert program_remarks(("npm start", "ollama serve", "java", "cargo build", "exact:python")) == ()
 
 
 def test_hardly_matching_entry_is_in_each_output_of_lint(tmp_path, subtests):
-    for entry, code in (("Visual Studio Code", "ProductName"), ("argv:nocase:solver", "PrefixDoubtful")):
+    for entry, code in {
+        "Visual Studio Code": "ProductName",
+        "argv:nocase:solver": "PrefixDoubtful",
+        "Python": "PythonWithoutVersion",
+    }.items():
         with subtests.test(entry):
             path = written(tmp_path, nights(), plain_desk("desk", killIfCommands=[entry]))
             done = run("lint", "--strict", path)

@@ -41,7 +41,7 @@ _FILLERS: Final = (
 _NEGATIVE: Final = "out|no|n.?t|never|dis|inactive|ex|skip|ignore|omit|kill"
 """Parts of a heading such as `Opt out`, under which a yes keeps the host out."""
 _COUNTS: Final = "(?!status)[a-z]+[^s_]s|count|number|floor|level"
-"""Words of a heading under which 1 and 0 are numbers, as in `GPUs`; elsewhere they may be yes and no."""
+"""Under a plural such as `GPUs`, or one of these words, 1 and 0 are numbers, not yes and no."""
 _NOT_TO_LEND: Final = re.compile(
     r"\bopt(ed|s)?.?out\b|\b((can)?not|(do|ca)n.?t|never) (be |to )?(lend|lent|borrow)"
     r"|^(retired|decommissioned|excluded|inactive|(in|under) repair|out of service)\b"

@@ -20,7 +20,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Document, Fleet, Origin
 from fivespot.core.library.linting.findings import lint
-from fivespot.core.library.linting.program_names import product_name_remark
+from fivespot.core.library.linting.program_names import wrong_name_remark
 from fivespot.core.public.remarks import Level, Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
@@ -37,12 +37,7 @@ def why_no_program(entry: str) -> str:
     if _NO_PROGRAM.fullmatch(entry) or is_placeholder(entry):
         literal = ARGV_PREFIX if " " in entry else EXACT
         return f"it would be read as a program; write the programs themselves, or else {literal}{entry}"
-    if entry.lower() == "python":
-        return (
-            "it misses a start as python3, and the entry python3 also matches services of the system; "
-            f"list the owner's scripts, add --on-load, or else {EXACT}python"
-        )
-    remark = product_name_remark(entry)
+    remark = wrong_name_remark(entry)
     return remark.message if remark is not None and remark.level is Level.WARNING else ""
 
 

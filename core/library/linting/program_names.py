@@ -38,6 +38,12 @@ _RSCRIPT: Final = note(
     "Rscript becomes R at once, so it can miss a script that already runs when the host is lent",
     f"to the same list, add {EXACT}R, which matches each R session",
 )
+_PYTHON: Final = warning(
+    "PythonWithoutVersion",
+    "",
+    "it misses a start as python3, and the entry python3 also matches services of the system",
+    f"list the owner's scripts, use onLoad, or else {EXACT}python",
+)
 
 
 @functools.lru_cache(maxsize=256)
@@ -74,16 +80,20 @@ def _entry_remarks(entry: str) -> tuple[Remark, ...]:
     title = title_note(entry)
     remarks = [
         service_note(entry),
-        note("EntryReadAsFile", "", title) if title else product_name_remark(entry),
+        note("EntryReadAsFile", "", title) if title else wrong_name_remark(entry),
     ]
     if text := prefix_note(entry):
         remarks.append(warning("PrefixDoubtful", "", text.removesuffix(".")))
     return tuple(filter(None, remarks))
 
 
-def product_name_remark(entry: str) -> Remark | None:
-    """Return a warning if an entry is evidently a product's name, a note if it may be one, or else None."""
+def wrong_name_remark(entry: str) -> Remark | None:
+    """Return a warning if the program evidently runs under another name, a note if it may, or else None."""
     entry = entry.strip()
+    return _PYTHON if entry.lower() in ("python", "nocase:python") else _product_name_remark(entry)
+
+
+def _product_name_remark(entry: str) -> Remark | None:
     pattern = read_entry(entry)
     text = pattern.text
     if pattern.is_exception or not may_be_list(entry) or file_title(text) or mistakes((entry,)):
