@@ -191,7 +191,7 @@ def test_reclaim_against_cluster_api(
     took: dict[str, list[float]] = {"Cluster API": [], "plain Node": []}
     with desk(start_control_plane, make_cluster_api, node_programs, image, tmp_path, unique()) as at:
         world, child = at.world, at.world.child
-        agent = {"killIfCommands": [at.program.name], "reclaim": {"requireAgent": True}}
+        agent = {"killIfCommands": [at.program.name]}
         delete = ("delete", "sm", NAME, "-n", NAMESPACE, "--timeout=300s")
         for turn in range(TURNS):
             if turn:

@@ -246,7 +246,7 @@ def desk(
         child.kubectl("create", "namespace", NAMESPACE)
         world.apply(
             product.open_now(NAMESPACE),
-            managed.machine(NAMESPACE, NAME, killIfCommands=[name], reclaim={"requireAgent": True}),
+            managed.machine(NAMESPACE, NAME, killIfCommands=[name]),
             managed.machine(NAMESPACE, NEIGHBOUR),
         )
         program(folder, name)

@@ -2,12 +2,14 @@
 
 import json
 import os
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
 
 from fivespot.adapters.node.host import host_identity
 from fivespot.core.names import RECLAIM_REASON
 from tests.agent.nodes import node
+from tests.agent.running import RunningAgent, agent
 from tests.support.controlplane.controlplane import ControlPlane
 
 SCRIPT = Path(__file__).parents[2] / "deploy/node-agent/reclaim-on-match.sh"
@@ -23,6 +25,12 @@ def register(plane: ControlPlane, name: str) -> None:
 
 def kubelet(plane: ControlPlane, name: str) -> Path:
     return plane.kubeconfig(f"system:node:{name}", ["system:nodes"])
+
+
+def host_agent(plane: ControlPlane, name: str) -> AbstractContextManager[RunningAgent]:
+    """Run the real agent for a Node that a test has made. It follows the Node's machine."""
+    access = ("--kubeconfig", kubelet(plane, name), "--node-name", name, "--skip-host-id-check")
+    return agent(None, "--poll", *access, dry=False)
 
 
 def script_environment(plane: ControlPlane, programs: Path, name: str) -> dict[str, str]:

@@ -13,10 +13,12 @@ from typing import Any
 import attrs
 import pytest
 
-from fivespot.core.names import HOURS_LEFT_LABEL, LENT_LABEL_AND_TAINT, RECLAIM_REASON, RECLAIM_REQUESTED
+from fivespot.core.names import HOURS_LEFT_LABEL, LENT_LABEL_AND_TAINT
 from fivespot.core.times.instant import format_instant
+from tests.adapters.node.started import program, running, unique
 from tests.cli.running import run
 from tests.live import product
+from tests.live.own_node import host_agent
 from tests.live.product import World
 from tests.live.shipped_jobs import STEPS, claim_for, extended, has_condition, right_sums, shipped, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
@@ -31,7 +33,7 @@ from tests.support.node.scheduler import Scheduler
 pytestmark = pytest.mark.xdist_group("node")
 
 TIMEOUT = 240
-PROGRAM = "secret-pricer"
+PROGRAM = unique()
 """The owner's program."""
 _CONTROLLERS = ("job", "cronjob", "deployment", "replicaset", "persistentvolume-binder")
 
@@ -91,9 +93,9 @@ def world(
         start_control_plane(controllers=controllers) as plane,
         Scheduler(plane, node_programs),
         RealHosts(plane, node_programs, taints=[f"{LENT_LABEL_AND_TAINT}=true:NoSchedule"]) as hosts,
-        product.world(plane, tmp_path_factory.mktemp("product"), hosts=hosts) as running,
+        product.world(plane, tmp_path_factory.mktemp("product"), hosts=hosts) as started,
     ):
-        yield running
+        yield started
 
 
 @pytest.fixture
@@ -105,9 +107,9 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     wait_until(lambda: world.get(name, "sa", "default"), seconds=TIMEOUT, what="pods have an account")
     made.kubectl("create", "-f", "-", manifest=claim_for(work, name))
     taint = {"key": LENT_LABEL_AND_TAINT, "value": "true", "effect": "NoSchedule"}
-    without_agent = {"killIfCommands": [PROGRAM], "reclaim": {"requireAgent": False}}
-    world.apply(product.machine(name, name, notice="10m", nodeTaints=[taint], **without_agent))
-    yield made
+    world.apply(product.machine(name, name, notice="10m", nodeTaints=[taint], killIfCommands=[PROGRAM]))
+    with host_agent(world.plane, name):
+        yield made
     made.kubectl("delete", "cronjobs,jobs,deployments", "--all", "--wait=false")
     made.change(killSwitch=True)
     wait_until(lambda: not world.get(name, "nodes"), seconds=TIMEOUT, what="the desk has left", every=0.5)
@@ -139,9 +141,8 @@ def drain_timeout(floor: Floor) -> Iterator[str]:
 
 
 def reclaim(floor: Floor) -> Iterator[str]:
-    request = (f"{RECLAIM_REQUESTED}=true", f"{RECLAIM_REASON}=process-match: {PROGRAM}")
-    floor.kubectl("annotate", "node", floor.name, *request)
-    yield "Disabled"
+    with running([program(floor.work, PROGRAM), "infinity"]):
+        yield "Disabled"
     identity = floor.world.plane.admin_kubeconfig
     done = run("reclaim", "release", f"sm/{floor.name}", "-n", floor.name, "--kubeconfig", identity)
     assert done.status == 0, done.err

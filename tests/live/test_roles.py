@@ -19,10 +19,12 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.cli.shared.installation.rules.roles import BORROWER, ON_CALL, ROLES, TEAM, VIEWER
 from fivespot.core.names import CONSENT_LABEL, SYSTEM_NAMESPACE
+from tests.adapters.node.started import unique
 from tests.cli.running import Ended, lines, manifests, run, written
 from tests.docs.roles_table import LEAST_ROLE, ORDER
 from tests.docs.sections import bash, commands, environment_with
 from tests.live import product
+from tests.live.own_node import host_agent
 from tests.live.product import World
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
@@ -33,7 +35,7 @@ from tests.support.site.plain_node import CLOSED
 from tests.support.standins.kubelets import ALWAYS_ON
 
 NAMESPACE = "floor-2"
-PROGRAM = "blender"
+PROGRAM = unique()
 REASON = "dentist"
 PLAIN = ("desk-1", "desk-2")
 JOINING = ("desk-3", "desk-4")
@@ -105,7 +107,6 @@ def _fleet() -> list[dict[str, Any]]:
             "node": {"name": name},
             "schedule": builders.reference(),
             "killIfCommands": [PROGRAM],
-            "reclaim": {"requireAgent": False},
         }
     return [product.open_now(NAMESPACE), *machines]
 
@@ -149,7 +150,8 @@ def world(
                 {"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": {"taints": [CLOSED]}}
             )
         _apply_as_team(running)
-        running.wait_for_phases(NAMESPACE, dict.fromkeys(PLAIN + JOINING, "Active"), seconds=240)
+        with host_agent(plane, "desk-1"), host_agent(plane, "desk-2"):
+            running.wait_for_phases(NAMESPACE, dict.fromkeys(PLAIN + JOINING, "Active"), seconds=240)
         request = f"reclaim request -n {NAMESPACE} --yes --reason {REASON}"
         assert _run(running, ADMIN.group, f"{request} desk-2 desk-4").status == 0
         running.wait_for_phases(NAMESPACE, {"desk-2": "Disabled", "desk-4": "Disabled"}, seconds=240)
