@@ -29,8 +29,10 @@ _FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
 _SHARED_FOLDER: Final = re.compile(
     r"(?s)[^/].*|/+(?:(?:var/)?home(?:/[^/]+)?|usr(?:/local)?|var(?:/lib|/log)?"
-    r"|boot|data|etc|media|mnt|opt|root|scratch|srv|tmp)?"
+    r"|boot|data[0-9]*|etc|media|mnt|opt|root|scratch[0-9]*|srv|tmp)?"
 )
+_MOUNT_POINT: Final = re.compile(r"/+(?:mnt|(?:run/)?media(?:/[^/]+)?)/[^/]+")
+"""Where people and desktops mount a whole disk."""
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
     "preStartCommands",
@@ -99,10 +101,14 @@ def shared_folders(flags: Mapping[str, str]) -> dict[str, str]:
     return {
         flag: value
         for flag, value in flags.items()
-        if flag in OWN_FOLDERS
-        and not is_expanded_by_shell(value)
-        and _SHARED_FOLDER.fullmatch(posixpath.normpath(value))
+        if flag in OWN_FOLDERS and not is_expanded_by_shell(value) and _is_shared(posixpath.normpath(value))
     }
+
+
+def _is_shared(path: str) -> bool:
+    return bool(
+        _SHARED_FOLDER.fullmatch(path) or (_MOUNT_POINT.fullmatch(path) and not is_folder_of_k0s(path))
+    )
 
 
 def is_folder_of_k0s(path: str) -> bool:

@@ -170,8 +170,8 @@ def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
 
 def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
     for arg, commands, folder in [
-        ("--kubelet-root-dir=/mnt/ssd", None, "/mnt/ssd"),
-        ("--data-dir=/mnt/ssd", [STOP, f"{RESET} --data-dir=/mnt/ssd"], "/mnt/ssd"),
+        ("--kubelet-root-dir=/mnt/ssd/pods", None, "/mnt/ssd/pods"),
+        ("--data-dir=/mnt/ssd/lent", [STOP, f"{RESET} --data-dir=/mnt/ssd/lent"], "/mnt/ssd/lent"),
         ("--data-dir=/d/k0s", [STOP, f"{RESET} --data-dir=/d/k0s/../ssd"], "/d/k0s/../ssd"),
         ("--data-dir=$DISK", [STOP, f"{RESET} --data-dir=$DISK"], "the folder of --data-dir"),
     ]:

@@ -39,7 +39,7 @@ def test_cut_path_names_the_deleted_folder_and_commands(subtests):
         ([f"{FLAG}=/home/.k0s/kubelet"], "/home/", "/home/.k0s/kubelet"),
         (["--debug", FLAG, "/data/k0s-1.34"], "/data/k0s-1", "/data/k0s-1.34"),
         ([f"{FLAG}=/home/jürgen/k"], "/home/j", "/home/jürgen/k"),
-        ([rf"{FLAG}=/mnt/my\ disk"], "/mnt/my", "/mnt/my disk"),
+        ([rf"{FLAG}=/mnt/my\ disk/k"], "/mnt/my", "/mnt/my disk/k"),
         ([f"{FLAG}=/d/'a b'"], "/d/", "/d/a b"),
         ([f"{FLAG}=/old", f"{FLAG}=/k"], "/old", "/k"),
     ]:
@@ -101,11 +101,13 @@ def test_empty_list_gets_the_commands(subtests):
             assert not warnings(changes | advised(warning))
 
 
-def test_shared_folder_needs_a_folder_of_its_own_or_commands():
-    shared = {f"{K0S}.args": [f"{FLAG}=/data"]}
-    (warning,) = warnings(shared)
-    assert "deletes all of /data, where the owner may have files" in warning.words
-    assert not warnings(shared | advised(warning))
+def test_shared_folder_needs_a_folder_of_its_own_or_commands(subtests):
+    for folder in ("/data", "/data2", "/mnt/ssd", "/media/ssd", "/media/ann/films", "/run/media/ann/films"):
+        with subtests.test(folder):
+            shared = {f"{K0S}.args": [f"{FLAG}={folder}"]}
+            (warning,) = warnings(shared)
+            assert f"deletes all of {folder}, where the owner may have files" in warning.words
+            assert not warnings(shared | advised(warning))
 
 
 def test_other_resets_are_spared(subtests):
@@ -117,7 +119,9 @@ def test_other_resets_are_spared(subtests):
         {f"{K0S}.args": [FLAG, "/var/lib/kubelet/", "--labels=a.b/c=d"]},
         {f"{K0S}.args": [f"{FLAG}=/data/k0s_1-a/."]},
         {f"{K0S}.args": [f'{FLAG}="/home/.k0s/kubelet"']},
-        {f"{K0S}.args": [f"{FLAG}=/mnt/ssd"]},
+        {f"{K0S}.args": [f"{FLAG}=/mnt/ssd/pods"]},
+        {f"{K0S}.args": [f"{FLAG}=/mnt/k0s"]},
+        {f"{K0S}.args": [f"{FLAG}=/media/ssd/kubelet"]},
         {f"{K0S}.postStartCommands": [f"echo '{FLAG}=/var/lib/kubelet' >> /etc/flags"]},
         {f"{K0S}.preStartCommands": [f"(k0s reset {FLAG}=/var/lib/kubelet)"]},
         CUT | {OLD: [STOP, f"{RESET} {FLAG}=/home/.k0s/kubelet"]},
