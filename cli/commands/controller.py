@@ -55,7 +55,7 @@ def command() -> None:
     "--with-providers",
     is_flag=True,
     help="Also do the work of `5spot provider run`, with its Lease and without Prometheus: "
-    "for a trial from a terminal.  [default: no]",
+    "for a trial or a systemd service.  [default: no]",
 )
 @process_options
 @local_child_option

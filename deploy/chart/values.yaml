@@ -96,7 +96,7 @@ providers:
   topologySpreadConstraints: []
   priorityClassName: ""
 
-# For the clusters that machines with killIfCommands or onUnlock join.
+# For the clusters that machines with killIfCommands or a trigger join.
 nodeAgent:
   enabled: false
   # service: a pod installs a systemd service on the host. pod: the agent runs in the pod, without root.

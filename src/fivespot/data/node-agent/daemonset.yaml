@@ -16,7 +16,7 @@ spec:
         app: 5spot-reclaim-agent
     spec:
       serviceAccountName: 5spot-reclaim-agent
-      # The controller sets this label for machines with killIfCommands.
+      # The controller sets this label for machines with killIfCommands or a trigger.
       nodeSelector:
         5spot.finos.org/reclaim-agent: enabled
       tolerations:
