@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core import FivespotError
+from fivespot.core import FivespotError, InvalidSpec
 from fivespot.core.names import APPLIED_TAINTS, CLOSED_TAINT, CORDONED_BY, FINALIZER, UNREACHABLE_TAINT
 from tests.cli.running import EXAMPLES, ROOT, manifests, run
 from tests.docs import pages
@@ -178,7 +178,7 @@ def _loop(old: str = "", new: str = "", *, kill_switch: bool = True) -> dict[str
     (program,) = blocks("library.md", OWN_HOSTS, "python")
     assert old in program
     if not kill_switch:  # the assertions after the loop expect it
-        program = program.replace("killSwitch=True", "").partition("\nassert ")[0]
+        program = program.replace("kill_switch=True", "").partition("\nassert ")[0]
     return _run(program.replace(old, new))
 
 
@@ -214,8 +214,8 @@ def test_own_loop_keeps_a_hold_through_an_edit(capsys) -> None:
 
 
 def test_own_loop_refuses_an_invalid_edit() -> None:
-    with pytest.raises(AssertionError, match="kill_switch"):
-        _loop("killSwitch=True", "kill_switch=True")
+    with pytest.raises(InvalidSpec, match="priority"):
+        _loop("kill_switch=True", "priority=-1")
 
 
 def _desk_after(*statements: str) -> dict[str, Any]:
@@ -230,10 +230,11 @@ def _desk_after(*statements: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize("taint", [{"key": "gpu"}, {"key": "gpu", "value": "true"}], ids=["bare", "value"])
 def test_own_loop_sets_and_removes_node_taints(taint) -> None:
-    add = f"edit_spec(desk, nodeTaints=[{taint | {'effect': 'NoSchedule'}}])"
+    imports = "from fivespot.core.api.machine_spec import NodeTaint, TaintEffect"
+    add = f"{imports}; edit_spec(desk, node_taints=(NodeTaint(**{taint}, effect=TaintEffect.NO_SCHEDULE),))"
     (found,) = _desk_after(add)["node"].taints
     assert (found.key, found.value) == ("gpu", taint.get("value"))
-    node = _desk_after(add, "edit_spec(desk, nodeTaints=[])")["node"]
+    node = _desk_after(add, "edit_spec(desk, node_taints=())")["node"]
     assert node.taints == ()
     assert APPLIED_TAINTS not in node.annotations
 
@@ -266,4 +267,4 @@ def test_own_loop_keeps_the_finalizer_until_a_deletion() -> None:
 
 def test_own_loop_fails_on_an_action_for_the_agent() -> None:
     with pytest.raises(NotImplementedError, match="WriteAgentConfig"):
-        _desk_after("edit_spec(desk, killIfCommands=['java'])")
+        _desk_after("edit_spec(desk, kill_if_commands=('java',))")
