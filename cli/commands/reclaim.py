@@ -101,8 +101,9 @@ def request(
       5spot reclaim request -l row=3 --yes --child-context floor-2
 
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine
-    stays out until it is released. If the controller has reported that it cannot reach the Node, the request
-    waits there, and the exit status is 1. If no controller leads, it waits too, and the command warns you.
+    stays out until you release it, or its `rejoin` or `rejoinAfter` ends the hold. If the controller has
+    reported that it cannot reach the Node, the request waits there, and the exit status is 1. If no
+    controller leads, it waits too, and the command warns you.
 
     With spec.node, the Node stays in its cluster and is closed. It needs --child-context only with a
     kubeconfigSecretRef. On a Node that is closed already, a request only ends the pods that have arrived.

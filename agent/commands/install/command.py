@@ -101,7 +101,7 @@ def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
     "--owner-first/--no-owner-first",
     default=None,
     help="Always give the owner's processes precedence over pods, or never.  "
-    "[default: while the Node's ScheduledMachine has reclaim.ownerFirst, as it does unless that is false]",
+    "[default: while the Node's ScheduledMachine has a list or a trigger, unless its ownerFirst is false]",
 )
 @while_labelled
 def install_command(
