@@ -17,7 +17,7 @@ pytestmark = MARKS
 
 def wake_for_the_window(desk: GuestDesk) -> datetime:
     until("the desk has a timer", lambda: "wakes itself" in desk.guest.run("5spot-agent status", check=False))
-    opens = product.next_full_minute(at_least=40)
+    opens = product.next_full_minute(at_least=90)
     desk.set_windows((opens, opens + 480 * MINUTE))
     desk.await_timer(opens)
     desk.suspend()

@@ -19,6 +19,10 @@ _RESUME: Final = timedelta(minutes=1)
 """The longest time from an alarm to the agent's first check after it."""
 _RECHECK: Final = timedelta(seconds=30)
 """The time after `recheck-at` for the network to return and the Node to be read. logind waits as long."""
+FALLING_ASLEEP: Final = timedelta(seconds=30)
+"""From logind's signal until the host sleeps. An alarm in that time would fire too early to wake the host."""
+_POSTPONED: Final = 2 * FALLING_ASLEEP
+"""Such an alarm fires this long after the signal instead."""
 _SECOND_CHANCE: Final = timedelta(minutes=15)
 """A host that is suspended during a window is woken after this time, but only once in that window."""
 _LONGEST_SLEEP: Final = timedelta(hours=12)
@@ -69,6 +73,9 @@ def alarm_at_suspend(
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(at=None, window_end=before.window_end)
+    upcoming = next_alarm(node, now)
+    if upcoming is not None and upcoming <= add_clamped(now, FALLING_ASLEEP):
+        return SuspendAlarm(at=add_clamped(now, _POSTPONED), window_end=before.window_end)
     second_chance_at = add_clamped(now, _SECOND_CHANCE)
     longest_sleep_end = add_clamped(now, _LONGEST_SLEEP)
     window_end = node.recheck_at or longest_sleep_end
@@ -76,7 +83,7 @@ def alarm_at_suspend(
     had_second_chance = before.window_end is not None and now < before.window_end
     if is_wanted and not on_battery and not had_second_chance:
         return SuspendAlarm(at=second_chance_at, window_end=window_end)
-    if next_alarm(node, now) is None:
+    if upcoming is None:
         return SuspendAlarm(at=longest_sleep_end, window_end=before.window_end)
     return SuspendAlarm(at=None, window_end=before.window_end)
 

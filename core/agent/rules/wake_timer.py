@@ -7,11 +7,12 @@ from attrs import evolve
 
 from fivespot.core.agent.actions import Log, SetProblem, SetTimer
 from fivespot.core.agent.events import TimerAnswered
-from fivespot.core.agent.owner.waking import next_alarm
+from fivespot.core.agent.owner.waking import FALLING_ASLEEP, next_alarm
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, WakeTimer
 from fivespot.core.protocol.features import WAKE_UP
 from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, heartbeat_for_feature
+from fivespot.core.times.instant import add_clamped
 from fivespot.core.times.retry import doubling_delay
 
 _FIRST_RETRY: Final = 10.0
@@ -41,10 +42,13 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def _wanted_alarm(state: AgentState, clocks: Clocks) -> datetime | None:
-    # A host that is about to suspend may get an extra alarm, so that it does not sleep too long.
-    suspend_alarm = state.host_stop.alarm.at if state.host_is_stopping else None
     node = node_with_keep(state, clocks)
-    return next_alarm(node, clocks.now, added=suspend_alarm)
+    stop = state.host_stop
+    if stop.announced_at is None:
+        return next_alarm(node, clocks.now)
+    # A host that is about to suspend may get an extra alarm, so that it does not sleep too long.
+    asleep_at = add_clamped(stop.announced_at.now, FALLING_ASLEEP)
+    return next_alarm(node, max(clocks.now, asleep_at), added=stop.alarm.at)
 
 
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:

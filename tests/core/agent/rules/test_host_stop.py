@@ -26,6 +26,7 @@ SLEEP = StopAnnounced(is_sleep=True)
 SHUTDOWN = StopAnnounced(is_sleep=False)
 TAKEN = [SetDelayLock(held=True)]
 RELEASED = [SetDelayLock(held=False)]
+SECOND = timedelta(seconds=1)
 MORNING = NOW + 12 * HOUR
 WANTED = attrs.evolve(CLOSED, wake_at=NOW, recheck_at=MORNING)
 
@@ -169,6 +170,21 @@ def test_second_chance_is_only_for_a_suspend_on_mains() -> None:
     agent = guarded(WANTED)
     signals = (attrs.evolve(SLEEP, on_battery=True), SHUTDOWN, SLEEP)
     assert [timer_at_suspend(agent, it) for it in signals] == [12 * HOUR, 12 * HOUR, HOUR / 4]
+
+
+def test_alarm_does_not_fire_while_the_host_falls_asleep(subtests: pytest.Subtests) -> None:
+    for marks, ahead in (
+        ({"wake_at": NOW + 10 * SECOND}, 60 * SECOND),
+        ({"recheck_at": NOW + 10 * SECOND}, 60 * SECOND),
+        ({"wake_at": NOW + 130 * SECOND, "recheck_at": MORNING}, 60 * SECOND),
+        ({"recheck_at": NOW + 40 * SECOND}, 40 * SECOND),
+    ):
+        with subtests.test(str(marks)):
+            agent = guarded(attrs.evolve(CLOSED, **marks)).send(SLEEP)
+            if agent.take(SetTimer):
+                agent.send(TimerAnswered())
+            assert agent.take(SetDelayLock) == RELEASED
+            assert agent.loan.wake_alarm_at.replace(microsecond=0) == NOW + ahead
 
 
 def test_kept_desk_sleeps_until_the_end_of_its_keep() -> None:
