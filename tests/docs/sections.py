@@ -16,9 +16,9 @@ def section(page: str, heading: str) -> str:
 
 
 def newest_changelog_section(start: str) -> str:
-    """Return the text below the first heading of the changelog that begins with these words."""
-    heading = re.findall(rf"^### ({start} .*)", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[0]
-    return section("../CHANGELOG.md", heading)
+    """Return the changelog's first section whose heading begins with these words, with its subsections."""
+    sections = re.split(r"^#{2,3} ", (ROOT / "CHANGELOG.md").read_text(), flags=re.MULTILINE)
+    return next(text for text in sections if text.startswith(f"{start} ")).partition("\n")[2]
 
 
 def blocks(page: str, heading: str, language: str) -> list[str]:
