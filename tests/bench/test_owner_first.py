@@ -10,7 +10,6 @@ import os
 import shutil
 import statistics
 import subprocess
-import sys
 import time
 from collections import defaultdict
 from collections.abc import Iterator
@@ -22,7 +21,9 @@ import psutil
 import pytest
 
 from fivespot.adapters.node.weights import is_owner_first_in_force
+from fivespot.agent.packaging.archive import build
 from tests.adapters.node.started import unique
+from tests.bench.agent_measures import at_rest
 from tests.bench.bare_reclaim import bare_client
 from tests.live.desk import NAME, KubeletDesk, desk
 from tests.support.clusterapi.pytest_plugin import MakeClusterApi
@@ -40,12 +41,7 @@ HELLO = 'class Hello { public static void main(String[] all) { System.out.printl
 IS_V2 = Path("/sys/fs/cgroup/cgroup.controllers").exists()
 CPU, WEIGHT = (Path("/sys/fs/cgroup"), "cpu.weight") if IS_V2 else (Path("/sys/fs/cgroup/cpu"), "cpu.shares")
 
-CASES = {
-    "with ownerFirst": (True, 1),
-    "without": (False, 1),
-    "without, control planes not starved": (False, 20),
-}
-"""Whether `ownerFirst` is on, and the weight of the control planes as a multiple of the default."""
+CASES = {"with ownerFirst": True, "without": False}
 
 
 @attrs.frozen
@@ -84,22 +80,22 @@ class Workstation:
         return time.monotonic() - begun
 
     @contextlib.contextmanager
-    def owner_first(self, pods: Path) -> Iterator[None]:
-        """Run the program of the unit."""
+    def owner_first(self, pods: Path) -> Iterator[int]:
+        """Run the program of the unit, from the archive as on a host. Yield its pid."""
+        (archive := self.folder / "5spot-agent").write_bytes(build())
+        archive.chmod(0o755)
         options = [
             f"--pods-cgroup={pods.name}",
             f"--owner-cgroup={self.owner.name}",
             f"--state-dir={self.folder}",
             f"--sysctl-root={self.folder}",
         ]
-        with subprocess.Popen(
-            [Path(sys.executable).with_name("5spot-agent"), "owner-first", *options]
-        ) as unit:
+        with subprocess.Popen([archive, "owner-first", *options]) as unit:
             try:
                 wait_until(
                     lambda: is_owner_first_in_force(self.folder), seconds=60, what="the weights are set"
                 )
-                yield
+                yield unit.pid
             finally:
                 unit.terminate()
 
@@ -128,7 +124,10 @@ def _take_turn(host: Workstation, bare_reclaim, *, first: bool, times_java: bool
     provider = host.at.world.stand_in
     for is_bare in (True, False):
         pods = host.join()
-        with host.owner_first(pods) if first else contextlib.nullcontext(), ThreadPoolExecutor() as pool:
+        unit = host.owner_first(pods) if first else contextlib.nullcontext()
+        with unit as pid, ThreadPoolExecutor() as pool:
+            if times_java and is_bare and pid:
+                print(f"\nthe unit beside {PODS} idle pods: {at_rest(pid)}")
             if times_java and is_bare:
                 seconds["idle"] = statistics.median(host.java() for _ in range(RUNS))
             provider.stop()  # its reset would end containers, too
@@ -149,13 +148,10 @@ def _take_turn(host: Workstation, bare_reclaim, *, first: bool, times_java: bool
 @pytest.mark.timeout(0)
 def test_owners_program_beside_busy_pods(host: Workstation) -> None:
     found = {case: defaultdict(list) for case in CASES}
-    default_weight = int((host.cluster / WEIGHT).read_text())
     with bare_client(host.at) as bare_reclaim:
         for turn in range(TURNS):
             for case, values in found.items():
-                first, weight = CASES[case]
-                (host.cluster / WEIGHT).write_text(str(weight * default_weight))
-                seconds = _take_turn(host, bare_reclaim, first=first, times_java=turn == 0)
+                seconds = _take_turn(host, bare_reclaim, first=CASES[case], times_java=turn == 0)
                 print(f"{case}:", {name: round(took, 2) for name, took in seconds.items()})
                 for name, took in seconds.items():
                     values[name].append(took)
