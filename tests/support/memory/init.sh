@@ -19,6 +19,8 @@ sysctls_are() { [ "$(sysctl -n kernel.panic kernel.panic_on_oops vm.overcommit_m
 
 (
   echo
+  # Without `ownerFirst`, the kernel may need a further victim, and would take this shell before the pod.
+  echo -1000 >/proc/self/oom_score_adj
   sysctl -qw kernel.panic=10 kernel.panic_on_oops=1 vm.overcommit_memory=1
   await test -e /dev/nvme0n1 -a -e $DATA
   # A disk keeps its page cache only while it is open.
