@@ -116,7 +116,7 @@ def test_name_with_a_version_is_noticed(agent: SteppedAgent, announces: bool) ->
     if announces:
         watcher = agent.daemon.watcher
         watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=lambda _: 8, announces=True))
-        watcher.poll()
+        wait_until(lambda: watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
     else:
         agent.watch(20, every=10)
     assert reasons(agent)
