@@ -56,6 +56,11 @@ def checks_until(agent: SteppedAgent, condition) -> None:
     wait_until(lambda: agent.check() or condition(), seconds=20, what="the agent's reading", every=0.005)
 
 
+def poll_until_match(agent: SteppedAgent) -> None:
+    """One poll may not suffice: it waits only briefly for the thread that reads the process."""
+    wait_until(lambda: agent.daemon.watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
+
+
 def lose_events(agent: SteppedAgent) -> None:
     """Replay an overflow of the kernel's buffer. A real one takes root, and 60,000 events."""
 
@@ -116,7 +121,7 @@ def test_name_with_a_version_is_noticed(agent: SteppedAgent, announces: bool) ->
     if announces:
         watcher = agent.daemon.watcher
         watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=lambda _: 8, announces=True))
-        wait_until(lambda: watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
+        poll_until_match(agent)
     else:
         agent.watch(20, every=10)
     assert reasons(agent)
@@ -171,7 +176,7 @@ def test_edit_during_a_read_of_the_list_is_noticed(tmp_path: Path) -> None:
 
 def test_short_program_restarts_the_absence(agent: SteppedAgent) -> None:
     agent.start_program(8)
-    wait_until(lambda: agent.daemon.watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
+    poll_until_match(agent)
     agent.end_program(8)
     agent.watch(1)
     assert (agent.loan.owner_away_seconds, agent.loan.presence_signs) == (0, set())
