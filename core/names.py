@@ -123,6 +123,7 @@ K0SMOTRON_MACHINE: Final = "k0smotron.io/machine-name"
 """Label on a Node: the CAPI Machine for which k0smotron started the kubelet. New Nodes already have it."""
 K0SMOTRON_FINALIZER: Final = "remotemachine.k0smotron.io/finalizer"
 K0SMOTRON_KIND: Final = "RemoteMachine"
+K0SMOTRON_POOLED_GROUP: Final = "infrastructure.cluster.x-k8s.io"
 K0SMOTRON_POOLED_KIND: Final = "PooledRemoteMachine"
 
 CAPI_DRAIN_LABEL: Final = f"{CAPI_GROUP}/drain"

@@ -228,6 +228,9 @@ HOST_UNREACHABLE: Final = _reason("HostUnreachable", _WARNING,
 NODE_REGISTERED_AGAIN: Final = _reason("NodeRegisteredAgain", _WARNING,
     "the host has registered a new Node after its infrastructure object was gone, so its reset has failed",
     "look for the cause in the log of the infrastructure provider, such as k0smotron")
+HOST_STILL_RESERVED: Final = _reason("HostStillReserved", _WARNING,
+    "the machine is deleted, and its pool still reserves a host for it, as after a reclaim",
+    "once the owner lends the host again, run the message's command")
 HOST_NOT_RESET: Final = _reason("HostNotReset", _WARNING,
     "the host gets no reset: its installation has failed and it may be another cluster's, "
     "or k0smotron cannot stop its kubelet",
@@ -333,7 +336,7 @@ REFERENCES_INVALID: Final = _reason("ReferencesInvalid", _FAILURE,
     "the spec is invalid, or an object that it names is not served or could not be read",
     "correct the spec, or install what it names")
 HARMFUL_RESET: Final = _reason("HarmfulReset", _FAILURE,
-    "the reset would delete the owner's files, or leave the kubelet running, so no loan begins",
+    "the join or the reset may delete the owner's files, or leave the kubelet running, so no loan begins",
     "correct the field that the message names")
 NODE_OUT_OF_SERVICE: Final = _reason("NodeOutOfService", _FAULT,
     "a plain Node is Ready again, but still has the taint `node.kubernetes.io/out-of-service`",

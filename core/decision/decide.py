@@ -21,6 +21,7 @@ from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shu
 from fivespot.core.api.reasons import (
     CLOSED_TAINT_REMOVED,
     HOST_NOT_RESET,
+    HOST_STILL_RESERVED,
     HOST_UNREACHABLE,
     LENT_TOO_LONG,
     NODE_LEFT_CLOSED,
@@ -60,6 +61,7 @@ from fivespot.core.times.instant import add_clamped, require_aware
 
 _LEFT_BEHIND_REASONS: Final = (
     HOST_NOT_RESET,
+    HOST_STILL_RESERVED,
     HOST_UNREACHABLE,
     NODE_REGISTERED_AGAIN,
     NODE_LEFT_CLOSED,

@@ -51,12 +51,12 @@ def are_of_one_kind(digest: str, other: str) -> bool:
     return digest.startswith(_SHA256) == other.startswith(_SHA256)
 
 
-def digests_for_dependent(field_digests: str, field: str) -> str:
-    """Keep only `field` and the Cluster's name, so that edits of other fields do not outdate the object."""
+def digests_for_dependent(field_digests: str, *fields: str) -> str:
+    """Keep only `fields` and the Cluster's name, so that other edits do not outdate the object."""
     return " ".join(
         f"{key}={digest}"
         for key, digest in _parse_digests(field_digests).items()
-        if key.removeprefix(_SHA256) in (_CLUSTER, field)
+        if key.removeprefix(_SHA256) in (_CLUSTER, *fields)
     )
 
 

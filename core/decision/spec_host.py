@@ -1,4 +1,4 @@
-"""The host that a spec names, and what its reset depends on."""
+"""The host that a spec names, what its reset depends on, and the harm that a loan would do to it."""
 
 import contextlib
 import sys
@@ -7,7 +7,14 @@ from ipaddress import ip_address
 from typing import Any, Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.k0smotron.harm import Harm, harm_of
 from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
+
+ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
+"""The infrastructure kinds that write a new system to the host."""
+DISK_ERASED: Final = (
+    "this provider erases the disk of the host at every join, with the owner's system and files"
+)
 
 _SSH_PORT: Final = 22
 
@@ -33,6 +40,21 @@ def host_in(fields: Mapping[str, Any]) -> str:
         address = str(ip_address(address))
     port = fields.get("port") or _SSH_PORT
     return sys.intern(f"{address.lower().rstrip('.')}:{port}")
+
+
+def harm_in(spec: ScheduledMachineSpec) -> Harm | None:
+    """Return the harm that keeps a loan from beginning; None if none is known."""
+    if spec.node is not None:
+        return None
+    kind = spec.infrastructure_spec.kind
+    # A list or a trigger says that somebody works on the host. A dedicated server has neither.
+    if kind in ERASE_DISK and spec.has_agent:
+        remedy = (
+            "use a RemoteMachine of k0smotron, or a plain Node; "
+            "if nobody works on the host, remove killIfCommands and the triggers in spec.reclaim"
+        )
+        return Harm("spec.infrastructureSpec.kind", kind, DISK_ERASED, remedy)
+    return harm_of(*reset_in(spec))
 
 
 def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:

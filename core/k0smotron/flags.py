@@ -25,14 +25,10 @@ OWN_FOLDERS: Final = {"--data-dir": "/data/k0s", KUBELET_DIR: "/data/kubelet"}
 """The flags that name a folder, each with an example of a folder that only k0s uses."""
 
 _DATA_DIR: Final = "/var/lib/k0s"
-_FOLDER_OF_K0S: Final = re.compile("k0s|kubelet", re.IGNORECASE)
-_EXPANDED_BY_SHELL: Final = re.compile("[$`]|^~")
-_SHARED_FOLDER: Final = re.compile(
-    r"(?s)[^/].*|/+(?:(?:var/)?home(?:/[^/]+)?|usr(?:/local)?|var(?:/lib|/log)?"
-    r"|boot|data[0-9]*|etc|media|mnt|opt|root|scratch[0-9]*|srv|tmp)?"
-)
-_MOUNT_POINT: Final = re.compile(r"/+(?:mnt|(?:run/)?media(?:/[^/]+)?)/[^/]+")
-"""Where people and desktops mount a whole disk."""
+_FOLDER_OF_K0S: Final = re.compile("(?<![a-z])(?:k0s|kubelet)(?![a-z])", re.IGNORECASE)
+_EXPANDED_BY_SHELL: Final = re.compile("[$`*?[{]|^~")
+_HOME: Final = re.compile(r"(?is)/*|/+root|.*/(?:homes?[0-9]*|users)(?:/[^/]+)?")
+"""A home, or a folder that has homes."""
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
     "preStartCommands",
@@ -96,24 +92,31 @@ def without_defaults(flags: Mapping[str, str]) -> dict[str, str]:
     }
 
 
-def shared_folders(flags: Mapping[str, str]) -> dict[str, str]:
-    """Return the flags with a relative folder, or with one that probably has the owner's files."""
-    return {
-        flag: value
-        for flag, value in flags.items()
-        if flag in OWN_FOLDERS and not is_expanded_by_shell(value) and _is_shared(posixpath.normpath(value))
-    }
+def flags_of_k0s(flags: Mapping[str, str]) -> dict[str, str]:
+    """Return the flags with which a reset is known to delete only what k0s has made.
 
-
-def _is_shared(path: str) -> bool:
-    return bool(
-        _SHARED_FOLDER.fullmatch(path) or (_MOUNT_POINT.fullmatch(path) and not is_folder_of_k0s(path))
-    )
+    `--cri-socket` is never one: the owner may have pods in that runtime.
+    """
+    return {flag: value for flag, value in flags.items() if flag in OWN_FOLDERS and is_folder_of_k0s(value)}
 
 
 def is_folder_of_k0s(path: str) -> bool:
-    """Whether a path says that it belongs to k0s or its kubelet."""
-    return bool(_FOLDER_OF_K0S.search(posixpath.normpath(path)))
+    """Whether a path says that it belongs to k0s or its kubelet, and is no home."""
+    return is_plain_folder(path) and names_k0s(path)
+
+
+def names_k0s(path: str) -> bool:
+    """Whether a path has `k0s` or `kubelet` as a word, and not as the name of a home."""
+    return bool(_FOLDER_OF_K0S.search(posixpath.normpath(path))) and not _is_home(path)
+
+
+def is_plain_folder(path: str) -> bool:
+    """Whether a path is absolute, means the same to the host's shell, and is no home."""
+    return posixpath.isabs(path) and not is_expanded_by_shell(path) and not _is_home(path)
+
+
+def _is_home(path: str) -> bool:
+    return bool(_HOME.fullmatch(posixpath.normpath(path)))
 
 
 def is_expanded_by_shell(value: str) -> bool:

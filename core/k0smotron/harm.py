@@ -1,7 +1,7 @@
-"""The resets that are known to destroy data, or to leave the kubelet running. No loan begins with one.
+"""The resets that may destroy data, or leave the kubelet running. No loan begins with one.
 
-Only what follows from the manifests counts. Clean-up commands that a user has written are that user's
-decision, and another provider than k0smotron cleans up by itself.
+A reset may delete only a folder whose path says that it belongs to k0s. Clean-up commands that a user has
+written are that user's decision, and another provider than k0smotron cleans up by itself.
 """
 
 import functools
@@ -14,10 +14,11 @@ from fivespot.core.k0smotron.flags import (
     DELETED_BY_FLAG,
     KUBELET_DIR,
     OWN_FOLDERS,
+    flags_of_k0s,
     is_expanded_by_shell,
     is_folder_of_k0s,
+    is_plain_folder,
     is_same_folder,
-    shared_folders,
 )
 from fivespot.core.k0smotron.reset import CleanUp, Installation
 
@@ -26,7 +27,7 @@ HOST_SPEC: Final = "spec.infrastructureSpec.spec"
 
 @attrs.frozen
 class Harm:
-    """A harmful reset, in terms of the ScheduledMachine.
+    """The harm that a loan would do to the host, in terms of the ScheduledMachine.
 
     Attributes:
         field, value: the cause; the value is None if it says nothing.
@@ -69,9 +70,9 @@ def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None
         remedy = f"add {clean_up.field} that stop the kubelet and its containers, and reset the Node"
         return Harm(field, None, effect, remedy)
     if clean_up.commands is None:
-        return _harm_to_folder(installation, clean_up)
+        return _harm_to_folder(installation, clean_up) or _unjudged_flag(installation, clean_up)
     effect = "with an empty list, k0smotron neither stops nor resets k0s, so it runs on after the loan"
-    return Harm(field, None, effect, advice_on_commands(installation, clean_up), _correction(installation))
+    return Harm(field, None, effect, advice_on_commands(installation, clean_up), installation.safe_reset())
 
 
 def deletes_data(installation: Installation) -> bool:
@@ -90,37 +91,53 @@ def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | Non
         if found.path != found.written or meant.startswith(found.path):
             effect += ", as far as it has ASCII letters, digits, /, _ and -"
         remedy = advice_on_commands(installation, clean_up)
-    elif shared_folders({KUBELET_DIR: meant}):
+    elif not is_folder_of_k0s(meant):
         effect += ", where the owner may have files"
-        commands = installation.stop_and_reset({KUBELET_DIR: meant})
-        remedy = (
-            f"give {KUBELET_DIR} a folder that only k0s uses, such as {OWN_FOLDERS[KUBELET_DIR]}; "
-            f"if only k0s uses {found.path}, write `{clean_up.line(commands)}` in {HOST_SPEC}"
-        )
+        remedy = _remedy_for_flag(installation, clean_up, KUBELET_DIR)
     else:
         return None
     field = f"spec.bootstrapSpec.spec.{found.field}"
-    return Harm(field, meant, effect, remedy, _correction(installation))
+    return Harm(field, meant, effect, remedy, installation.safe_reset())
 
 
-def _correction(installation: Installation) -> tuple[str, ...]:
-    """No person checks these commands, so they name a folder only if its path says whose it is."""
-    folder = _advisable_flags(installation).get(KUBELET_DIR, "")
-    return tuple(installation.stop_and_reset({KUBELET_DIR: folder} if is_folder_of_k0s(folder) else {}))
+def _unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None:
+    """A correction of a pooled host would delete no less, and only keep the host from its pool."""
+    unjudged = _unjudged_flags(installation)
+    if not unjudged or clean_up.is_pooled:
+        return None
+    flag = next(iter(unjudged))
+    effect = (
+        f"a reset without {flag} may leave pods running, "
+        f"and one with it deletes {DELETED_BY_FLAG[flag]}, where the owner may have some"
+    )
+    remedy = _remedy_for_flag(installation, clean_up, flag)
+    return Harm("spec.bootstrapSpec.spec.args", unjudged[flag], effect, remedy, installation.safe_reset())
 
 
-def _advisable_flags(installation: Installation) -> dict[str, str]:
-    shared = shared_folders(installation.flags)
-    return {
-        flag: value
-        for flag, value in installation.flags.items()
-        if flag not in shared and not is_expanded_by_shell(value)
-    }
+def _unjudged_flags(installation: Installation) -> dict[str, str]:
+    flags = installation.flags
+    return {flag: value for flag, value in flags.items() if flag not in flags_of_k0s(flags)}
+
+
+def _remedy_for_flag(installation: Installation, clean_up: CleanUp, flag: str) -> str:
+    """Offer commands to paste only if they delete no home, and no folder that is unknown here."""
+    change = f"remove {flag}"
+    if flag in OWN_FOLDERS:
+        change = f"give {flag} a folder whose path says that only k0s uses it, such as {OWN_FOLDERS[flag]}"
+    unjudged = _unjudged_flags(installation)
+    can_be_pasted = all(
+        is_plain_folder(value) if name in OWN_FOLDERS else not is_expanded_by_shell(value)
+        for name, value in unjudged.items()
+    )
+    if not unjudged or not can_be_pasted:
+        return f"{change}, or write your own {clean_up.field} in {HOST_SPEC}"
+    line = clean_up.line(installation.stop_and_reset(installation.flags))
+    return f"{change}; if only k0s uses {' and '.join(unjudged.values())}, write `{line}` in {HOST_SPEC}"
 
 
 def advice_on_commands(installation: Installation, clean_up: CleanUp) -> str:
-    """Name commands that stop and reset k0s. They leave out a flag whose folder is shared or unknown."""
-    flags = _advisable_flags(installation)
+    """Name commands that stop and reset k0s. They leave out a flag that is not known to belong to k0s."""
+    flags = flags_of_k0s(installation.flags)
     commands = installation.stop_and_reset(flags)
     advice = (
         begin_with(commands) if clean_up.commands else f"write `{clean_up.line(commands)}` in {HOST_SPEC}"

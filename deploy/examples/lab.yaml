@@ -35,7 +35,6 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
       sshKeyRef: {name: lab-ssh}
   nodeTaints:
     - key: node.5spot.finos.org/lent

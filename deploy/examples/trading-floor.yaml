@@ -48,7 +48,6 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
       sshKeyRef: {name: floor-2-ssh}
   killIfCommands: [java, idea]
   reclaim:
@@ -86,7 +85,6 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
       sshKeyRef: {name: floor-2-ssh}
   nodeTaints:
     - key: node.5spot.finos.org/lent

@@ -1,4 +1,4 @@
-"""`lint` and `init` name the commands with which a reset finds k0s, its data and its containers."""
+"""`lint` names what a user's own clean-up commands may miss or delete."""
 
 import yaml
 
@@ -8,8 +8,7 @@ from tests.support.builders import ABSENT, changed, scheduled_machine, time_base
 HOST = "spec.infrastructureSpec.spec"
 K0S = "spec.bootstrapSpec.spec"
 OLD = "customCleanUpCommands"
-V1BETA2 = {"spec.infrastructureSpec.apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2"}
-STOP = "systemctl stop k0sworker"
+STOP = "systemctl stop k0sworker || rc-service k0sworker stop || service k0sworker stop"
 RESET = "/usr/local/bin/k0s reset"
 ROOT = {f"{HOST}.user": "root"}
 
@@ -28,27 +27,8 @@ def said(done):
     return "\n".join(each.words for each in notes(done))
 
 
-def advised(done):
-    return yaml.safe_load(said(done).partition(f"add to {HOST}:\n")[2].partition("\n")[0])
-
-
 def notes_with_an_edit(done):
     return [each.words for each in notes(done) if each.code != "ResetDeletesFolder"]
-
-
-def test_advised_line_ends_the_note(tmp_path, subtests):
-    folders = ["--debug", "--data-dir=/d", "--kubelet-root-dir", "/k"]
-    for changes, field, reset in [
-        ({}, OLD, RESET),
-        (V1BETA2, "cleanUpCommands", RESET),
-        (V1BETA2 | {f"{HOST}.{OLD}": [RESET]}, "cleanUpCommands", RESET),
-        ({f"{HOST}.{OLD}": None, f"{K0S}.args": 7}, OLD, RESET),
-        ({f"{K0S}.k0sInstallDir": "/opt/bin/"}, OLD, "/opt/bin/k0s reset"),
-        ({f"{K0S}.args": folders}, OLD, f"{RESET} --data-dir=/d --kubelet-root-dir=/k"),
-    ]:
-        with subtests.test(str(changes)):
-            assert advised(lint(tmp_path, changes)) == {field: [STOP, reset]}
-            assert "ResetMayFail" not in lint(tmp_path, changes | {f"{HOST}.{field}": [STOP, reset]}).codes()
 
 
 def test_own_bare_reset_gets_the_full_path(tmp_path):
@@ -57,15 +37,18 @@ def test_own_bare_reset_gets_the_full_path(tmp_path):
 
 
 def test_other_hosts_get_no_note(tmp_path, subtests):
+    bare = {f"{HOST}.{OLD}": [STOP, "k0s reset"]}
     for changes in [
-        {f"{HOST}.useSudo": False},
-        {f"{HOST}.user": "root"},
-        {f"{HOST}.user": ABSENT},
-        {f"{HOST}.pool": "desks"},
+        {},
+        {f"{K0S}.args": ["--data-dir=/d/k0s"]},
+        bare | {f"{HOST}.useSudo": False},
+        bare | {f"{HOST}.user": "root"},
+        bare | {f"{HOST}.user": ABSENT},
+        bare | {f"{HOST}.pool": "desks"},
         {f"{HOST}.provisionJob": {"sshCommand": "ssh"}},
         {f"{HOST}.{OLD}": ["/opt/clean-up"]},
         {f"{HOST}.{OLD}": ["PATH=/usr/local/bin:$PATH k0s reset"]},
-        {f"{K0S}.k0sInstallDir": "/usr/bin/"},
+        bare | {f"{K0S}.k0sInstallDir": "/usr/bin/"},
         {"spec.bootstrapSpec.kind": "KubeadmConfig"},
         {"spec.infrastructureSpec.kind": "DockerMachine"},
     ]:
@@ -77,47 +60,24 @@ def test_shipped_examples_get_no_note():
     assert "ResetMayFail" not in run("lint", EXAMPLES).codes()
 
 
-def test_init_has_one_note_and_strict_lint_passes(tmp_path):
+def test_fleet_with_sudo_gets_no_note(tmp_path):
     sheet = tmp_path / "hosts.csv"
-    sheet.write_text("name,address,ssh_user\na,10.0.0.1,ops\nb,10.0.0.2,root\nc,10.0.0.3,ops\n")
+    sheet.write_text("name,address,ssh_user\na,10.0.0.1,ops\nb,10.0.0.2,root\n")
     done = run("init", sheet, "--cluster", "night")
-    assert "\nNote: a, c: " in done.err
-    assert f'cleanUpCommands: ["{STOP}", "{RESET}"]' in done.err
-    assert RESET not in done.out
     linted = run("lint", "--strict", written(tmp_path, *yaml.safe_load_all(done.out)))
-    assert (linted.status, advised(linted)) == (0, {"cleanUpCommands": [STOP, RESET]})
-
-
-def test_reset_gets_the_flags_also_for_root(tmp_path, subtests):
-    for args, flags in [
-        (["--data-dir=/d"], "--data-dir=/d"),
-        (["--cri-socket", "remote:/run/c.sock", "-v"], "--cri-socket=remote:/run/c.sock"),
-        (["--data-dir=/old", "--data-dir /d --kubelet-root-dir=/k"], "--data-dir=/d --kubelet-root-dir=/k"),
-        (["--data-dir=/d --kubelet-root-dir=/d/kubelet"], "--data-dir=/d"),
-        (
-            ["--data-dir=/d --kubelet-root-dir=/var/lib/k0s/kubelet"],
-            "--data-dir=/d --kubelet-root-dir=/var/lib/k0s/kubelet",
-        ),
-        (['--data-dir="/my disk/a;b"'], "--data-dir='/my disk/a;b'"),
-        (["--data-dir=/disk/a b"], "--data-dir='/disk/a b'"),
-    ]:
-        with subtests.test(flags):
-            changes = ROOT | {f"{K0S}.args": args}
-            done = lint(tmp_path, changes, "-o", "json")
-            assert advised(done) == {OLD: [STOP, f"{RESET} {flags}"]}
-            assert "secure_path" not in said(done)
-            assert '"ResetMayFail"' in done.out
-            assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
+    assert (notes(done), linted.status, notes(linted)) == ([], 0, [])
 
 
 def test_own_reset_gets_the_flag_that_it_lacks(tmp_path):
     for flag in ("--data-dir", "--kubelet-root-dir", "--cri-socket"):
-        done = lint(tmp_path, {f"{K0S}.args": [f"{flag}=/d"], f"{HOST}.{OLD}": [STOP, RESET]})
-        assert f"write `{RESET} {flag}=/d` in {HOST}.{OLD}" in said(done)
+        done = lint(tmp_path, {f"{K0S}.args": [f"{flag}=/k0s"], f"{HOST}.{OLD}": [STOP, RESET]})
+        assert f"write `{RESET} {flag}=/k0s` in {HOST}.{OLD}" in said(done)
 
 
 def test_folder_that_the_shell_expands_is_not_copied(tmp_path):
-    done = lint(tmp_path, ROOT | {f"{K0S}.args": ["--data-dir=/d/$(hostname -s)"]})
+    done = lint(
+        tmp_path, ROOT | {f"{K0S}.args": ["--data-dir=/d/$(hostname -s)"], f"{HOST}.{OLD}": [STOP, RESET]}
+    )
     assert "with the same --data-dir as in" in said(done)
     assert "/d/" not in said(done)
 
@@ -141,36 +101,15 @@ def test_reset_that_needs_no_flag_gets_no_note(tmp_path, subtests):
 
 def test_shared_folder_gets_no_command_that_deletes_it(tmp_path):
     for folder in ("/", ".", "/home/", "/home/ann", "/data"):
-        words = said(lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"]}))
+        words = said(
+            lint(tmp_path, ROOT | {f"{K0S}.args": [f"--data-dir={folder}"], f"{HOST}.{OLD}": [STOP, RESET]})
+        )
         assert (RESET in words, "a folder that only k0s uses" in words) == (False, True)
 
 
-def test_folder_that_k0smotron_does_not_find_is_a_note(tmp_path, subtests):
-    for arg, folder in [('="/k"', "/k"), ("='/home/.k0s'", None), ("=/.k0s", "/.k0s"), ("  /k", "/k")]:
-        with subtests.test(arg):
-            changes = ROOT | {f"{K0S}.args": [f"--kubelet-root-dir{arg}"]}
-            done = lint(tmp_path, changes)
-            assert "the reset lacks --kubelet-root-dir" in said(done)
-            if folder:
-                assert advised(done) == {OLD: [STOP, f"{RESET} --kubelet-root-dir={folder}"]}
-                assert not notes_with_an_edit(lint(tmp_path, changes | {f"{HOST}.{OLD}": advised(done)[OLD]}))
-
-
-def test_reset_that_empties_a_shared_folder_is_a_note(tmp_path, subtests):
-    for flag, commands in [
-        ("--kubelet-root-dir", [STOP, f"{RESET} --kubelet-root-dir /scratch"]),
-        ("--data-dir", [STOP, f"{RESET} --data-dir=/scratch || true"]),
-        ("--data-dir", [f"{STOP}; {RESET} --data-dir /scratch 2>&1", RESET]),
-    ]:
-        with subtests.test(f"{flag} {commands}"):
-            done = lint(tmp_path, ROOT | {f"{K0S}.args": [f"{flag}=/scratch"], f"{HOST}.{OLD}": commands})
-            assert "each reset deletes all of /scratch" in said(done)
-            assert f"first give {flag} a folder" in said(done)
-
-
-def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
+def test_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
     for arg, commands, folder in [
-        ("--kubelet-root-dir=/mnt/ssd/pods", None, "/mnt/ssd/pods"),
+        ("--kubelet-root-dir=/scratch", [STOP, f"{RESET} --kubelet-root-dir /scratch"], "/scratch"),
         ("--data-dir=/mnt/ssd/lent", [STOP, f"{RESET} --data-dir=/mnt/ssd/lent"], "/mnt/ssd/lent"),
         ("--data-dir=/d/k0s", [STOP, f"{RESET} --data-dir=/d/k0s/../ssd"], "/d/k0s/../ssd"),
         ("--data-dir=$DISK", [STOP, f"{RESET} --data-dir=$DISK"], "the folder of --data-dir"),
@@ -180,7 +119,7 @@ def test_other_folder_that_a_reset_empties_is_a_note(tmp_path, subtests):
             note = done.remark("ResetDeletesFolder").words
             assert f"each reset deletes all of {folder};" in note
             subfolder = note.partition("append ")[2].split()[0]
-            followed = {f"{HOST}.{OLD}": commands and [STOP, commands[1] + subfolder]}
+            followed = {f"{HOST}.{OLD}": [STOP, commands[1] + subfolder]}
             assert not notes(lint(tmp_path, ROOT | {f"{K0S}.args": [arg + subfolder]} | followed))
 
 
@@ -202,7 +141,7 @@ def test_folder_of_k0s_or_with_other_advice_gets_no_such_note(tmp_path, subtests
 
 def test_commands_without_k0s_get_its_stop_and_reset(tmp_path, subtests):
     logs = ["rm -rf /var/log/pods"]
-    controller = ["/usr/local/bin/k0s etcd leave", "systemctl stop k0scontroller", RESET]
+    controller = ["/usr/local/bin/k0s etcd leave", STOP.replace("worker", "controller"), RESET]
     for changes, commands, added in [
         ({}, logs, [STOP, RESET]),
         ({}, ["rm -f /etc/k0s.token", "/opt/k0s-clean-up"], [STOP, RESET]),

@@ -21,10 +21,14 @@ BOOTSTRAP, TAINT = "spec.bootstrapSpec.spec", "5spot.finos.org/agent-not-ready"
 
 ROWS: list[tuple[dict[str, Any], list[str]]] = [
     ({}, []),
-    (REQUIRED, ["spec.bootstrapSpec"]),
+    (REQUIRED, []),
+    ({**REQUIRED, **KUBEADM, OLD_COMMANDS: ["kubeadm reset -f"]}, ["spec.bootstrapSpec"]),
     ({**REQUIRED, "spec.reclaim": {"requireAgent": False}}, []),
     (
-        {**REQUIRED, BOOTSTRAP: {"args": [f"--taints={TAINT}:PreferNoSchedule"]}},
+        {
+            **REQUIRED,
+            BOOTSTRAP: {"args": [f"--kubelet-extra-args=--register-with-taints={TAINT}:PreferNoSchedule"]},
+        },
         ["spec.bootstrapSpec"],
     ),
     ({**REQUIRED, BOOTSTRAP: {"args": [f"--taints=a=b:NoSchedule,{TAINT}=true:NoSchedule"]}}, []),
@@ -45,8 +49,9 @@ ROWS: list[tuple[dict[str, Any], list[str]]] = [
     ({**KUBEADM, HOST: {"pool": "desks"}}, []),
     ({"spec.bootstrapSpec.kind": "KubeadmConfig"}, ["spec.version", OLD_COMMANDS]),
     ({"spec.bootstrapSpec.kind": "RKE2Config"}, ["spec.version", OLD_COMMANDS]),
-    ({HOST: {"pool": "desks"}, "spec.reclaim": {}}, [f"{HOST}.pool"]),
+    ({HOST: {"pool": "desks"}, "spec.reclaim": {}}, []),
     ({KIND: "Metal3Machine"}, [KIND]),
+    ({**REQUIRED, KIND: "Metal3Machine"}, [KIND]),
     ({KIND: "TinkerbellMachine"}, [KIND, "spec.version"]),
 ]
 
@@ -56,7 +61,7 @@ def test_each_pitfall_is_a_warning_at_its_field(subtests: pytest.Subtests) -> No
         with subtests.test(str(changes)):
             machine = Machine(view=read_machine(changed(scheduled_machine(), changes)))
             found = [each for each in lint(Fleet(machines=(machine,))) if each.field != "spec.schedule.name"]
-            found = [each for each in found if each.code not in ("MemoryNotReserved", "ResetMayFail")]
+            found = [each for each in found if each.code != "MemoryNotReserved"]
             assert [(each.level, each.field) for each in found] == [
                 (Level.WARNING, field) for field in fields
             ]

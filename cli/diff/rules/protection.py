@@ -10,10 +10,10 @@ from typing import Final, NamedTuple
 from fivespot.core.agent.config.patterns import covers, read_entry
 from fivespot.core.api.cores import cores_in
 from fivespot.core.api.machine_spec import DrainTimeout, ReclaimPolicy, ScheduledMachineSpec
+from fivespot.core.decision.cluster_api.startup_taint import bootstrap_to_create, has_taint
 from fivespot.core.decision.owner.next_window import LEAST_GAP
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.linting.reservation import reserves
-from fivespot.core.library.linting.startup_taint import has_taint
 from fivespot.core.names import AGENT_TAINT
 
 _NO_POLICY: Final = ReclaimPolicy()
@@ -99,7 +99,7 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
     if old.requires_agent and new.has_agent and not new.requires_agent:
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
     if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
-        yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)
+        yield from _kubelet_losses(bootstrap_to_create(old), bootstrap_to_create(new))
     shutdown_timeout = new.graceful_shutdown_timeout
     drain_timeout = new.node_drain_timeout
     if shutdown_timeout.seconds > old.graceful_shutdown_timeout.seconds:

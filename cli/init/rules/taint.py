@@ -12,20 +12,19 @@ from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest
 from fivespot.cli.init.rules.pattern import list_at, with_value, without
 from fivespot.cli.init.rules.reclaim import requires_agent
 from fivespot.cli.init.rules.report import step
+from fivespot.core.decision.cluster_api.startup_taint import KUBELET_FLAG, STARTUP_TAINT, has_taint
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS, has_taint
+from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS
 from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT, LENT_VALUE
 from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 TAINT: Final = f"{LENT_LABEL_AND_TAINT}={LENT_VALUE}:NoSchedule"
 _TAINT_OBJECT: Final = {"key": LENT_LABEL_AND_TAINT, "value": LENT_VALUE, "effect": "NoSchedule"}
-_STARTUP_TAINT: Final = f"{AGENT_TAINT}:NoSchedule"
 _STARTUP_OBJECT: Final = {"key": AGENT_TAINT, "effect": "NoSchedule"}
 _PAGE: Final = "docs/fleet.md#taints-and-tolerations"
 _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
-_KUBELET_FLAG: Final = "register-with-taints"
 
 
 def is_tainted(machine: Manifest) -> bool:
@@ -81,7 +80,7 @@ def with_startup_taint(machine: Manifest) -> Manifest:
     """Return a valid manifest for Cluster API with the start-up taint, if its place is known."""
     if has_taint(machine["spec"]["bootstrapSpec"], AGENT_TAINT):
         return machine
-    return _registering_with(machine, _STARTUP_TAINT, _STARTUP_OBJECT)
+    return _registering_with(machine, STARTUP_TAINT, _STARTUP_OBJECT)
 
 
 def _registering_with(machine: Manifest, text: str, taint: Mapping[str, str]) -> Manifest:
@@ -93,7 +92,7 @@ def _registering_with(machine: Manifest, text: str, taint: Mapping[str, str]) ->
         return machine  # a value on that path has the wrong type
     if kind == "K0sWorkerConfig":
         return with_value(machine, path, _k0s_arguments_with_taint(present, text))
-    if _KUBELET_FLAG in str(machine["spec"]["bootstrapSpec"]):
+    if KUBELET_FLAG in str(machine["spec"]["bootstrapSpec"]):
         return machine  # `--register-with-taints` overrides the list at `path`, so adding to it is useless
     return with_value(machine, path, [*present, dict(taint) if kind == "KubeadmConfig" else text])
 
@@ -124,11 +123,11 @@ def _late_taint_warning(machine: Manifest) -> Remark | None:
     if is_tainted(machine) and not registers_with_lent_taint(machine):
         missing.append(TAINT)
     if requires_agent(machine) and not has_taint(bootstrap, AGENT_TAINT):
-        missing.append(_STARTUP_TAINT)
+        missing.append(STARTUP_TAINT)
     if not missing:
         return None
     text = f"the {bootstrap['kind']} lacks a taint, so a pod may come first"
-    remedy = f"start the kubelet with --{_KUBELET_FLAG}={','.join(missing)}"
+    remedy = f"start the kubelet with --{KUBELET_FLAG}={','.join(missing)}"
     return warning("KubeletLacksTaint", bootstrap["kind"], text, remedy)
 
 
@@ -138,7 +137,7 @@ def _k0s_arguments_with_taint(arguments: list[Any], taint: str) -> list[Any]:
     If an argument already lists taints, the taint joins that list. The kubelet's `--register-with-taints` is
     preferred, because it overrides `--taints` of k0s.
     """
-    for flag in (_KUBELET_FLAG, "taints"):
+    for flag in (KUBELET_FLAG, "taints"):
         for index, argument in enumerate(arguments):
             if not isinstance(argument, str):
                 continue

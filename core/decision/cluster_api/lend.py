@@ -10,6 +10,7 @@ from fivespot.core.decision.cluster_api.down.removal import plan_down, plan_repl
 from fivespot.core.decision.cluster_api.host_users import without_host_reset
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
 from fivespot.core.decision.cluster_api.leftovers.stray_nodes import with_stray_nodes_cordoned
+from fivespot.core.decision.cluster_api.pool_reservation import with_reservation_reported
 from fivespot.core.decision.cluster_api.safe_reset import with_safe_reset
 from fivespot.core.decision.cluster_api.unread_reset import without_blind_reset
 from fivespot.core.decision.cluster_api.up.provisioning import plan_up
@@ -37,6 +38,7 @@ def plan_for(context: CapiContext) -> Plan | Decision:
     plan = with_unmounts_limited(context, plan)
     plan = with_stray_nodes_cordoned(context, plan)
     plan = _with_hours_labels_removed(context, plan)
+    plan = with_reservation_reported(context, plan)
     plan = without_blind_reset(context, plan)
     if plan.parts_to_read:
         return plan

@@ -14,7 +14,10 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_spec import EmbeddedMetadata, EmbeddedTemplate, ScheduledMachineSpec
 from fivespot.core.api.packed import unpacked
 from fivespot.core.decision.actions import Create, Role
+from fivespot.core.decision.cluster_api.startup_taint import bootstrap_to_create
 from fivespot.core.decision.digests import BOOTSTRAP, INFRASTRUCTURE, digests_for_dependent
+from fivespot.core.decision.spec_host import reset_in
+from fivespot.core.k0smotron.reset import complete_reset
 
 V1BETA1: Final = "v1beta1"
 
@@ -31,12 +34,11 @@ def creations(
 
     With `strict`, the API server refuses unknown fields in the bootstrap and infrastructure object.
     """
+    bootstrap_digests = digests_for_dependent(field_digests, BOOTSTRAP)
     bootstrap = _dependent_manifest(
-        machine, spec, spec.bootstrap_spec, digests_for_dependent(field_digests, BOOTSTRAP)
+        machine, spec, spec.bootstrap_spec, bootstrap_to_create(spec), bootstrap_digests
     )
-    infrastructure = _dependent_manifest(
-        machine, spec, spec.infrastructure_spec, digests_for_dependent(field_digests, INFRASTRUCTURE)
-    )
+    infrastructure = _infrastructure_manifest(machine, spec, field_digests)
     return (
         Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
         Create(role=Role.INFRASTRUCTURE, name=machine.name, manifest=infrastructure, strict=strict),
@@ -78,15 +80,32 @@ def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
     }
 
 
+def _infrastructure_manifest(
+    machine: Metadata, spec: ScheduledMachineSpec, field_digests: str
+) -> dict[str, Any]:
+    fields = unpacked(spec.infrastructure_spec.spec)
+    sources = [INFRASTRUCTURE]
+    installation, clean_up = reset_in(spec)
+    if clean_up is not None and (commands := complete_reset(installation, clean_up)):
+        fields = {**fields, clean_up.field: list(commands)}
+        sources.append(BOOTSTRAP)  # the commands name its folders
+    digests = digests_for_dependent(field_digests, *sources)
+    return _dependent_manifest(machine, spec, spec.infrastructure_spec, fields, digests)
+
+
 def _dependent_manifest(
-    machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, field_digests: str
+    machine: Metadata,
+    spec: ScheduledMachineSpec,
+    embedded: EmbeddedTemplate,
+    fields: Mapping[str, Any],
+    field_digests: str,
 ) -> dict[str, Any]:
     meta = embedded.metadata
     return {
         "apiVersion": embedded.api_version,
         "kind": embedded.kind,
         "metadata": _metadata(machine, spec, meta.labels, meta.annotations, field_digests, controller=False),
-        "spec": unpacked(embedded.spec),
+        "spec": fields,
     }
 
 

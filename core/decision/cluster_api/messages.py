@@ -292,6 +292,15 @@ def no_reset(effect: str, bootstrap_kind: str) -> str:
     return f"{effect}. Once the Machine is gone, {_how_to_reset(bootstrap_kind)}"
 
 
+def still_reserved(namespace: str, pool_entry: str) -> str:
+    patch = '{"status":{"reserved":false,"machineRef":{"name":"","namespace":""}}}'
+    return (
+        f"PooledRemoteMachine {pool_entry} stays reserved for this deleted machine. To free it, "
+        f"run `kubectl patch pooledremotemachine {pool_entry} -n {namespace} --subresource=status "
+        f"--type=merge -p '{patch}'`"
+    )
+
+
 def reset_unchecked(why: str) -> str:
     return f"keeping the Machine until its reset is known to destroy no data: {why}"
 

@@ -1,7 +1,8 @@
-"""Correct the harmful reset of a running loan, before its Machine is deleted (`k0smotron/harm.py`).
+"""Correct the RemoteMachine of a running loan, before its Machine is deleted.
 
-The gate lets no such loan begin. But one may have been adopted, come from a pool, or date from a release
-without that rule. So the live objects are judged: an edit of the spec does not reach them.
+Its reset may be harmful or incomplete (`core/k0smotron/`): the loan may have been adopted, come from a pool,
+or date from a release without these rules. So the live objects are judged, which an edit of the spec does not
+reach. The same patch keeps a reclaimed host from its pool (`pool_reservation.py`).
 """
 
 import attrs
@@ -9,22 +10,25 @@ import attrs
 from fivespot.core.decision.actions import Delete, ForgetHost, Group, Role, SetCleanUpCommands, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.ownership import reference
+from fivespot.core.decision.cluster_api.pool_reservation import must_stay_reserved
 from fivespot.core.decision.digests import BOOTSTRAP, changed_spec_fields
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.spec_host import reset_in
 from fivespot.core.k0smotron.harm import Harm, harm_of
-from fivespot.core.k0smotron.reset import Installation
+from fivespot.core.k0smotron.reset import Installation, complete_reset
 
 
 def with_safe_reset(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by the correction of a harmful reset. No deletion begins unless that has been stored."""
+    """Extend a plan by the correction. Only that of a harmful reset delays a deletion for more than a try."""
     index = machine_deletion_index(plan.groups)
     correction = _correction(context, is_last_chance=index is not None)
     if correction is None or any(isinstance(action, ForgetHost) for action in actions_in(plan.groups)):
         return plan
     if index is not None:
-        return attrs.evolve(plan, groups=(*plan.groups[:index], required(correction), *plan.groups[index:]))
+        must_be_stored = context.obs.failure is None or _live_harm(context, is_last_chance=True) is not None
+        group = required(correction) if must_be_stored else best_effort(correction)
+        return attrs.evolve(plan, groups=(*plan.groups[:index], group, *plan.groups[index:]))
     if context.paused_by is not None:
         return plan
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(correction)))
@@ -73,16 +77,23 @@ def _live_harm(context: CapiContext, *, is_last_chance: bool = False) -> Harm | 
 
 def _correction(context: CapiContext, *, is_last_chance: bool) -> SetCleanUpCommands | None:
     ours = value_of(context.infrastructure)
-    harm = _live_harm(context, is_last_chance=is_last_chance)
-    if ours is None or ours.clean_up is None or harm is None:
+    if ours is None or (clean_up := ours.clean_up) is None:
         return None
-    if not (commands := _safe_commands(context, harm)):
+    leaves_pool = clean_up.is_pooled and must_stay_reserved(context)
+    commands: tuple[str, ...] = ()
+    if (harm := _live_harm(context, is_last_chance=is_last_chance or leaves_pool)) is not None:
+        commands = _safe_commands(context, harm)
+    elif ours.host and (installation := installation_of_loan(context)) is not None:
+        commands = complete_reset(
+            installation, attrs.evolve(clean_up, is_pooled=False) if leaves_pool else clean_up
+        )
+    if not commands and not leaves_pool:
         return None
     return SetCleanUpCommands(
         target=reference(ours),
         resource_version=ours.metadata.resource_version,
-        field=ours.clean_up.field,
-        commands=commands,
+        field=clean_up.field,
+        commands=commands or clean_up.commands,
     )
 
 

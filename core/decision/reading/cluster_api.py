@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+import attrs
+
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.decision.knowledge import Absent, Known, Present
@@ -148,5 +150,8 @@ def read_pooled_host(documents: Iterable[Mapping[str, Any]], machine: str) -> Kn
     """
     for document in documents:
         if text_of(mapping_field(mapping_field(document, "status"), "machineRef"), "name") == machine:
-            return Present(read_access(mapping_field(mapping_field(document, "spec"), "machine")))
+            access = read_access(mapping_field(mapping_field(document, "spec"), "machine"))
+            return Present(
+                attrs.evolve(access, pool_entry=text_of(mapping_field(document, "metadata"), "name"))
+            )
     return Absent(live=True)

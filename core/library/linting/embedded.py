@@ -7,25 +7,26 @@ from collections.abc import Iterator
 from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.decision.spec_host import DISK_ERASED, ERASE_DISK
 from fivespot.core.library.linting.addresses import REMEDY, unusable_kind
 from fivespot.core.public.remarks import Remark, warning
 
 _HOST: Final = "spec.infrastructureSpec.spec"
 _K0S: Final = ("K0sWorkerConfig", "K0sControllerConfig")
 _NEED_VERSION: Final = ("KubeadmConfig", "RKE2Config", "TinkerbellMachine")
-_ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
-_SPELLINGS: Final = {kind.lower(): kind for kind in (*_K0S, *_NEED_VERSION, *_ERASE_DISK, "RemoteMachine")}
+_SPELLINGS: Final = {kind.lower(): kind for kind in (*_K0S, *_NEED_VERSION, *ERASE_DISK, "RemoteMachine")}
 
 
 def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
     """Yield the settings that keep the host from joining, or from returning to its owner as it was."""
     infrastructure = spec.infrastructure_spec
-    if infrastructure.kind in _ERASE_DISK:
+    # With an agent, the controller refuses the machine, and `lint` reports that.
+    if infrastructure.kind in ERASE_DISK and not spec.has_agent:
         yield warning.on_field(
             "DiskErased",
             "spec.infrastructureSpec.kind",
             infrastructure.kind,
-            "this provider erases the disk of the host at every join, with the owner's system and files",
+            DISK_ERASED,
             "to keep them, use a RemoteMachine of k0smotron",
         )
     yield from _kind_pitfalls(spec)
@@ -33,15 +34,6 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
     # k0smotron replaces the fields of a machine from a pool with those of the PooledRemoteMachine.
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
         yield from _login_pitfalls(spec)
-    elif infrastructure.kind == "RemoteMachine" and spec.accepts_reclaims:
-        yield warning.on_field(
-            "HostReturnsToPool",
-            f"{_HOST}.pool",
-            infrastructure.spec["pool"],
-            "a reclaimed host returns to its pool, "
-            "and another machine of this pool may lend it again at once",
-            "remove pool, and name the host with address and sshKeyRef",
-        )
 
 
 def _kind_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:

@@ -1,7 +1,7 @@
-"""Advise clean-up commands for a host of k0s whose reset may miss something.
+"""Name what a user's own clean-up commands for k0s may miss or delete.
 
-No manifest shows sudo's `secure_path`, what a script does, or whose files a folder has, so these risks are
-notes. The controller refuses a reset whose harm is certain (`k0smotron/harm.py`).
+The controller leaves such commands alone, and no manifest shows what a script does, so these risks are notes.
+It completes or refuses every other reset (`core/k0smotron/`).
 """
 
 import posixpath
@@ -16,21 +16,18 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.spec_host import reset_in
 from fivespot.core.k0smotron.flags import (
     DELETED_BY_FLAG,
-    KUBELET_DIR,
     OWN_FOLDERS,
     flags_in,
     is_expanded_by_shell,
     is_folder_of_k0s,
-    shared_folders,
+    names_k0s,
 )
 from fivespot.core.k0smotron.harm import HOST_SPEC, advice_on_commands, begin_with
-from fivespot.core.k0smotron.reset import CleanUp, Installation
+from fivespot.core.k0smotron.reset import SERVICES, CleanUp, Installation
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import escape_controls, join_first_names
 
-_SERVICES: Final = {"K0sWorkerConfig": "k0sworker", "K0sControllerConfig": "k0scontroller"}
-_ALWAYS_SEARCHED: Final = ("/bin", "/sbin", "/usr/bin", "/usr/sbin")
 _BARE_RESET: Final = re.compile(r"(?:^|[;&|(\n])\s*(?:sudo\s+)?k0s\s+reset\b")
 _ANY_RESET: Final = re.compile(r"\bk0s['\"]?\s+reset\b")
 _STOP: Final = r"""(?x)
@@ -39,7 +36,7 @@ _STOP: Final = r"""(?x)
     | \bk0s \s+ stop\b
 """
 """The usual ways to stop k0s, without quotes. A signal is none: the service starts k0s again."""
-# The controller corrects only a harmful reset, and k0smotron reads the commands from the RemoteMachine.
+# An edit of the spec does not reach the RemoteMachine, from which k0smotron reads the commands.
 _IF_LENT: Final = (
     "if the host is lent or joining, first give its coming reset these commands: "
     "kubectl edit remotemachine NAME -n NAMESPACE"
@@ -48,7 +45,7 @@ _IF_LENT: Final = (
 
 @attrs.frozen
 class _Reset:
-    """The reset of one host of k0s."""
+    """The reset of one host of k0s, with a user's own commands."""
 
     k0s: Installation
     clean_up: CleanUp
@@ -63,24 +60,20 @@ class _Reset:
 
     @property
     def may_leave_k0s_running(self) -> bool:
-        """Whether there are commands, and none stops k0s before the first reset, if there is one."""
+        """Whether no command stops k0s before the first reset, if there is one."""
         unquoted = re.sub("['\"]", "", "\n".join(self.commands))
         before_reset = _ANY_RESET.split(unquoted)[0]
-        stop = _STOP.format(service=_SERVICES[self.k0s.kind], rest=r"[^;&|\n]*")
-        return bool(self.commands) and not re.search(stop, before_reset)
+        stop = _STOP.format(service=SERVICES[self.k0s.kind], rest=r"[^;&|\n]*")
+        return not re.search(stop, before_reset)
 
     @property
     def has_own_reset(self) -> bool:
         return any(map(_ANY_RESET.search, self.commands))
 
     def lacks(self, flag: str) -> bool:
-        if not self.commands:
-            return flag != KUBELET_DIR or self.k0s.found is None
         return self.has_own_reset and flag not in " ".join(self.commands)
 
     def passed_flags(self) -> Mapping[str, str]:
-        if not self.commands and self.k0s.found is not None:
-            return {KUBELET_DIR: self.k0s.found.path}
         return flags_in(" ; ".join(filter(_ANY_RESET.search, self.commands)))
 
 
@@ -93,7 +86,7 @@ def reset_remarks(machine: MachineView) -> list[Remark]:
     if machine.spec is None or machine.spec.node is not None:
         return []
     installation, clean_up = reset_in(machine.spec)
-    if not installation.is_k0s or clean_up is None or clean_up.awaits_pool:
+    if not installation.is_k0s or clean_up is None or not clean_up.commands or clean_up.awaits_pool:
         return []
     reset = _Reset(installation, clean_up)
     return [each for rule in (_stop_note, _edit_note, _folder_note) if (each := rule(reset))]
@@ -138,20 +131,16 @@ def _edit_note(reset: _Reset) -> Remark | None:
     if not (risks := "; ".join(_risks(reset))):
         return None
     k0s = reset.k0s
-    if reset.commands:
-        edit = f"write `{escape_controls(k0s.reset_command(k0s.flags))}` in {reset.field}"
-    else:
-        edit = f"add to {HOST_SPEC}:\n  {reset.clean_up.line(k0s.stop_and_reset(k0s.flags))}"
+    edit = f"write `{escape_controls(k0s.reset_command(k0s.flags))}` in {reset.field}"
     return note.on_field("ResetMayFail", HOST_SPEC, None, risks, _remedy_without_command(reset) or edit)
 
 
 def _folder_note(reset: _Reset) -> Remark | None:
-    """Name the emptied folders that are not known as shared, and whose path does not say whose they are."""
-    passed = reset.passed_flags()
+    """Name the emptied folders whose path does not say that they belong to k0s."""
     folders = {
         flag: f"the folder of {flag}" if is_expanded_by_shell(path) else escape_controls(path)
-        for flag, path in passed.items()
-        if flag in OWN_FOLDERS and flag not in shared_folders(passed) and not is_folder_of_k0s(path)
+        for flag, path in reset.passed_flags().items()
+        if flag in OWN_FOLDERS and not names_k0s(path)
     }
     if not folders:
         return None
@@ -162,27 +151,27 @@ def _folder_note(reset: _Reset) -> Remark | None:
 
 
 def _risks(reset: _Reset) -> Iterator[str]:
-    is_bare = not reset.commands or any(map(_BARE_RESET.search, reset.commands))
-    if reset.clean_up.uses_sudo and is_bare and reset.k0s.install_dir not in _ALWAYS_SEARCHED:
-        yield f"with useSudo, each reset fails if sudo's secure_path lacks {reset.k0s.install_dir}"
+    with_sudo = reset.clean_up.uses_sudo
+    if any(map(_BARE_RESET.search, reset.commands)) and not reset.k0s.is_on_path(with_sudo=with_sudo):
+        path = "sudo's secure_path" if with_sudo else "PATH"
+        yield f"each reset fails if {path} lacks {escape_controls(reset.k0s.install_dir)}"
     for flag in filter(reset.lacks, reset.k0s.flags):
         yield (
             f"the reset lacks {flag}, so pods may outlive the loan "
             f"(with it, k0s deletes {DELETED_BY_FLAG[flag]}, so add it only if the owner has none there)"
         )
-    for folder in shared_folders(reset.passed_flags()).values():
-        yield f"each reset deletes all of {escape_controls(folder)}, where the owner may have files"
 
 
 def _remedy_without_command(reset: _Reset) -> str:
     """Return the remedy if a command to paste would delete the owner's files, or cannot be known; else ""."""
     k0s = reset.k0s
-    if flag := next(iter(shared_folders(k0s.flags)), None):
-        return f"first give {flag} a folder that only k0s uses, such as {OWN_FOLDERS[flag]}"
     if any(map(is_expanded_by_shell, k0s.flags.values())):
         stop = ", ".join(f"`{command}`" for command in k0s.stop_commands())
         return escape_controls(
             f"in {reset.field}, run {stop} and `{k0s.program} reset` "
             f"with the same {' and '.join(k0s.flags)} as in spec.bootstrapSpec.spec.args"
         )
+    for flag, path in k0s.flags.items():
+        if flag in OWN_FOLDERS and not is_folder_of_k0s(path):
+            return f"first give {flag} a folder that only k0s uses, such as {OWN_FOLDERS[flag]}"
     return ""

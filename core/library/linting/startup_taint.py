@@ -1,14 +1,18 @@
-"""Check that the kubelet of a machine that requires its agent registers with the start-up taint.
+"""Warn if a kubelet lacks the start-up taint, and the controller cannot add it.
 
-That taint keeps pods off a new Node of Cluster API until the node agent runs. If only the controller set it,
-the scheduler could place pods first. A plain Node needs none: it stays closed until its agent reports.
+A plain Node needs none: it stays closed until its agent reports.
 """
 
-import re
 from collections.abc import Iterator
-from typing import Any, Final
+from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
+from fivespot.core.decision.cluster_api.startup_taint import (
+    KUBELET_FLAG,
+    STARTUP_TAINT,
+    bootstrap_to_create,
+    has_taint,
+)
 from fivespot.core.names import AGENT_TAINT
 from fivespot.core.public.remarks import Remark, warning
 
@@ -19,50 +23,24 @@ KUBELET_TAINTS: Final = {
     "KThreesConfig": "agentConfig.nodeTaints",
 }
 """For each bootstrap kind, the list in its spec that gives the kubelet its taints."""
-_TAINT: Final = f"{AGENT_TAINT}:NoSchedule"
 _ENTRIES: Final = {
-    "K0sWorkerConfig": f"--taints={_TAINT}",
+    "K0sWorkerConfig": f"--taints={STARTUP_TAINT}",
     "KubeadmConfig": f"{{key: {AGENT_TAINT}, effect: NoSchedule}}",
 }
 
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
-    """Yield a warning if the machine requires its agent, but its bootstrap spec lacks the start-up taint."""
-    bootstrap = spec.bootstrap_spec.spec
+    """Yield a warning if the machine requires its agent, but its kubelet would lack the taint."""
+    bootstrap = bootstrap_to_create(spec)
     kind = spec.bootstrap_spec.kind
     if spec.requires_agent and not has_taint(bootstrap, AGENT_TAINT):
-        if "register-with-taints" in str(bootstrap):  # this flag overrides the list of `KUBELET_TAINTS`
-            remedy = f"add {_TAINT} to the kubelet's --register-with-taints"
+        if KUBELET_FLAG in str(bootstrap):
+            remedy = f"add {STARTUP_TAINT} to the kubelet's --{KUBELET_FLAG}"
         elif kind in KUBELET_TAINTS:
             taints_field = KUBELET_TAINTS[kind]
-            entry_in_syntax_of_kind = _ENTRIES.get(kind, _TAINT)
+            entry_in_syntax_of_kind = _ENTRIES.get(kind, STARTUP_TAINT)
             remedy = f"add {entry_in_syntax_of_kind} to spec.bootstrapSpec.spec.{taints_field}"
         else:
-            remedy = f"start the kubelet with --register-with-taints={_TAINT}"
+            remedy = f"start the kubelet with --{KUBELET_FLAG}={STARTUP_TAINT}"
         effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
         yield warning.on_field("StartupTaintMissing", "spec.bootstrapSpec", None, effect, remedy)
-
-
-def has_taint(spec: object, key: str, value: str | None = None) -> bool:
-    """Return whether any field of `spec` has this NoSchedule taint: as an object, in a flag, or in a file.
-
-    All fields are searched, because each bootstrap provider has its own way to set taints. `value` is None to
-    accept any value. In a file, the value is not compared.
-    """
-    value_pattern = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
-    # `as_flag` matches `KEY=VALUE:NoSchedule`. `in_file` matches `key: KEY` in an embedded YAML or JSON file.
-    as_flag = rf"(?<![\w.-]){re.escape(key)}{value_pattern}:NoSchedule(?![\w-])"
-    in_file = rf"""key["']?:\s*["']?{re.escape(key)}(?![\w.-])"""
-    pending: list[Any] = [spec]
-    while pending:
-        match pending.pop():
-            case {"key": found, "effect": "NoSchedule", **rest} if found == key:
-                if value in (None, rest.get("value", "")):
-                    return True
-            case {**fields}:
-                pending.extend(fields.values())
-            case [*items]:
-                pending.extend(items)
-            case str(text) if "NoSchedule" in text and (re.search(as_flag, text) or re.search(in_file, text)):
-                return True
-    return False

@@ -304,7 +304,9 @@ def _patched_remote_machine(
     if isinstance(action, act.ForgetHost):
         annotations = _merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
         return attrs.evolve(_with_metadata(remote, annotations=annotations), host="")
-    clean_up = remote.clean_up and attrs.evolve(remote.clean_up, commands=action.commands)
+    clean_up = remote.clean_up and attrs.evolve(
+        remote.clean_up, commands=action.commands, is_pooled=False, awaits_pool=False
+    )
     return attrs.evolve(remote, clean_up=clean_up)
 
 

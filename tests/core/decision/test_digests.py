@@ -10,6 +10,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CREATED_FROM_ANNOTATION
 from tests.model.observations import GONE, at_rest, kinds, look, machine, standing, young_capi
 from tests.releases.stored import objects_of
+from tests.support.builders import scheduled_machine
 from tests.support.fips import without_blake2
 
 
@@ -29,6 +30,18 @@ def test_edit_is_noticed_without_blake2(error):
     changed = [changed_spec_fields(after.made_of, it.manifest["metadata"]["annotations"]) for it in creates]
     assert changed == [("clusterName",), ("clusterName",), ("clusterName", "version")]
     assert before.digest != after.digest
+
+
+def test_written_reset_is_outdated_by_an_edit_of_the_bootstrap():
+    def with_folder(folder):
+        fields = {"args": [f"--data-dir={folder}"]}
+        return machine(bootstrapSpec=scheduled_machine()["spec"]["bootstrapSpec"] | {"spec": fields})
+
+    before = with_folder("/a/k0s")
+    host = creations(before.metadata, before.spec, before.made_of, "v1beta2")[1].manifest
+    assert changed_spec_fields(with_folder("/b/k0s").made_of, host["metadata"]["annotations"]) == (
+        "bootstrapSpec",
+    )
 
 
 @pytest.mark.parametrize(("earlier", "later"), [(nullcontext, without_blake2), (without_blake2, nullcontext)])

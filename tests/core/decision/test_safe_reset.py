@@ -1,13 +1,16 @@
-"""No loan begins with a harmful reset, and that of a running loan is corrected before its Machine goes."""
+"""No loan begins with a harmful or incomplete reset, and that of a running loan is corrected."""
 
 import attrs
 import pytest
 
-from fivespot.core.decision.actions import Part, SetCleanUpCommands, actions_in
+from fivespot.core.decision.actions import Create, Part, Role, SetCleanUpCommands, actions_in
+from fivespot.core.decision.knowledge import Present
+from fivespot.core.decision.observation import Failure, HostAccess, StepKind
 from fivespot.core.decision.reading import read_dependent
 from tests.model.observations import (
     CACHED,
     GONE,
+    NOW,
     UNREADABLE,
     at_rest,
     bootstrap,
@@ -15,13 +18,16 @@ from tests.model.observations import (
     condition,
     deleted,
     down,
+    events,
     infrastructure,
     kinds,
     look,
     machine,
+    node,
     provider,
     reason,
     reporting,
+    requested,
     standing,
     with_spec,
     young_capi,
@@ -30,8 +36,10 @@ from tests.model.observations import (
 FLAG = "--kubelet-root-dir"
 CUT = {"args": [f"{FLAG}=/home/.k0s/kubelet"]}
 JOB = {"provisionJob": {"sshCommand": "ssh"}}
-STOP = "systemctl stop k0sworker"
+STOP = "systemctl stop k0sworker || rc-service k0sworker stop || service k0sworker stop"
 RESET = "/usr/local/bin/k0s reset"
+SUDO = {"user": "ops", "useSudo": True}
+POOL = {"pool": "desks"}
 COMMANDS = "customCleanUpCommands"
 
 
@@ -69,6 +77,9 @@ def corrections(obs):
 HARMFUL = {
     "cut folder": (spec(CUT), "spec.bootstrapSpec.spec.args"),
     "shared folder": (spec({"args": [f"{FLAG}=/data"]}), "spec.bootstrapSpec.spec.args"),
+    "unlisted folder": (spec({"args": [f"{FLAG}=/raid"]}), "spec.bootstrapSpec.spec.args"),
+    "unknown data": (spec({"args": ["--data-dir=/raid"]}), "spec.bootstrapSpec.spec.args"),
+    "other runtime": (spec({"args": ["--cri-socket=remote:/run/k0s.sock"]}), "spec.bootstrapSpec.spec.args"),
     "empty list": (spec(host={COMMANDS: []}), COMMANDS),
     "job": (spec(host=JOB), "provisionJob"),
     "kubeadm": (spec(kind="KubeadmConfig"), COMMANDS),
@@ -77,6 +88,12 @@ HARMLESS = {
     "default": spec(),
     "own folder": spec({"args": [f"{FLAG}=/data/kubelet"]}),
     "own commands": spec({"args": [f"{FLAG}=/data"]}, {COMMANDS: [STOP, f"{RESET} {FLAG}=/data"]}),
+    "own commands with sudo": spec({"args": ["--data-dir=/data/k0s"]}, SUDO | {COMMANDS: ["/opt/leave"]}),
+    "sudo finds k0s": spec({"k0sInstallDir": "/usr/bin"}, SUDO),
+    "root with useSudo": spec(host={"useSudo": True}),
+    "pool with sudo": spec({"args": ["--data-dir=/data/k0s"]}, SUDO | POOL),
+    "pool with unknown data": spec({"args": ["--data-dir=/raid"]}, POOL),
+    "server with Metal3": spec(provider_kind="Metal3Machine"),
     "kubeadm with commands": spec(host={COMMANDS: ["kubeadm reset -f"]}, kind="KubeadmConfig"),
     "another provider": spec(kind="KubeadmConfig", provider_kind="DockerMachine"),
 }
@@ -115,11 +132,56 @@ def test_other_resets_are_not_corrected(name):
         (spec(CUT, {"pool": "desks"}), f" {FLAG}=/home/.k0s/kubelet"),
         (spec({"args": [f"{FLAG}=/data"]}), ""),
         (spec({"args": [f"{FLAG}=/home/ann/.work"]}), ""),
-        (spec({"args": [f"{FLAG}=/mnt/ssd", "--data-dir=/mnt/k0s", "--cri-socket=x"]}, {COMMANDS: []}), ""),
+        (spec({"args": [f"{FLAG}=/var/lib/k8s"]}), ""),
+        (spec({"args": ["--data-dir=/home/k0s"]}), ""),
+        (
+            spec({"args": [f"{FLAG}=/mnt/ssd", "--data-dir=/mnt/k0s", "--cri-socket=x"]}, {COMMANDS: []}),
+            " --data-dir=/mnt/k0s",
+        ),
     ],
 )
-def test_correction_deletes_only_a_folder_of_the_kubelet(began_with, flags):
+def test_correction_deletes_only_folders_of_k0s(began_with, flags):
     assert corrections(lent(began_with)) == [(STOP, RESET + flags)]
+
+
+def created(fields, role):
+    made = look(down(machine(**fields), provider=provider()))
+    (create,) = (it for it in actions_in(made.groups) if isinstance(it, Create) and it.role is role)
+    return create.manifest["spec"]
+
+
+@pytest.mark.parametrize("name", HARMLESS)
+def test_other_resets_are_created_unchanged(name):
+    assert created(HARMLESS[name], Role.INFRASTRUCTURE) == HARMLESS[name]["infrastructureSpec"]["spec"]
+
+
+INCOMPLETE = {
+    "sudo": (spec(host=SUDO), RESET),
+    "data folder": (spec({"args": ["--data-dir", "/data/k0s"]}), f"{RESET} --data-dir=/data/k0s"),
+    "quoted folder": (spec({"args": [f'{FLAG}="/my disk/kubelet"']}), f"{RESET} {FLAG}='/my disk/kubelet'"),
+    "sudo and folder": (spec({"args": [f"{FLAG}=/raid/kubelet"]}, SUDO), f"{RESET} {FLAG}=/raid/kubelet"),
+    "moved program": (spec({"k0sInstallDir": "/opt/bin/"}), "/opt/bin/k0s reset"),
+}
+
+
+@pytest.mark.parametrize("name", INCOMPLETE)
+def test_incomplete_reset_gets_commands_at_the_create(name):
+    fields, reset = INCOMPLETE[name]
+    assert created(fields, Role.INFRASTRUCTURE)[COMMANDS] == [STOP, reset]
+
+
+@pytest.mark.parametrize("name", INCOMPLETE)
+def test_incomplete_reset_of_a_running_loan_gets_commands(name):
+    fields, reset = INCOMPLETE[name]
+    obs = lent(fields)
+    assert (corrections(obs), kinds(look(obs))) == ([(STOP, reset)], ["SetCleanUpCommands"])
+
+
+@pytest.mark.parametrize("kind", ["Metal3Machine", "TinkerbellMachine"])
+@pytest.mark.parametrize("owner", [{"killIfCommands": ["java"]}, {"reclaim": {"onUnlock": True}}])
+def test_owners_disk_is_not_erased(kind, owner):
+    made = look(at_rest(down(machine(**spec(provider_kind=kind), **owner), provider=provider())))
+    assert (kinds(made), reason(made)) == ([], "HarmfulReset")
 
 
 def test_mended_spec_does_not_hide_the_running_reset():
@@ -151,6 +213,65 @@ def test_correction_is_required_before_the_deletion(end):
     )
     required = [type(group.actions[0]).__name__ for group in groups if group.required]
     assert required == ["SetCleanUpCommands", "Delete"]
+
+
+@pytest.mark.parametrize(("began_with", "is_required"), [(spec(CUT), True), (spec(host=SUDO), False)])
+def test_only_harm_keeps_the_machine_if_the_patch_fails(began_with, is_required):
+    obs = at_rest(with_spec(attrs.evolve(lent(began_with), node=down().node), **began_with, killSwitch=True))
+    failure = Failure(
+        kind=StepKind.OTHER, step="update RemoteMachine", reason="Forbidden", message="no", since=NOW
+    )
+    (patch,) = (
+        it
+        for it in look(attrs.evolve(obs, failure=failure)).groups
+        if isinstance(it.actions[0], SetCleanUpCommands)
+    )
+    assert patch.required == is_required
+
+
+def reclaimed(fields):
+    obs = with_spec(lent(fields), **fields, reclaim={})
+    return at_rest(attrs.evolve(obs, node=node(annotations=requested())))
+
+
+@pytest.mark.parametrize(
+    ("host", "commands"),
+    [
+        ({}, None),
+        ({"address": None}, None),
+        ({COMMANDS: ["/opt/leave"]}, ("/opt/leave",)),
+        (SUDO, (STOP, RESET)),
+    ],
+)
+def test_reclaimed_host_leaves_its_pool_before_the_deletion(host, commands):
+    obs = reclaimed(spec(host=POOL | host))
+    done = kinds(look(obs))
+    assert corrections(obs) == [commands]
+    assert done.index("SetCleanUpCommands") < done.index("Delete machine")
+
+
+def test_reclaim_without_a_pool_patches_nothing():
+    assert corrections(reclaimed(spec())) == []
+
+
+def test_killed_host_returns_to_its_pool():
+    done = kinds(killed(spec(host=POOL), spec(host=POOL)))
+    assert ("Delete machine" in done, "SetCleanUpCommands" in done) == (True, False)
+
+
+def test_deleted_machine_names_the_host_that_stays_reserved():
+    obs = deleted(down(machine(**spec(host=POOL))))
+    assert look(obs).confirm == (Part.POOLED_HOST,)
+    made = look(attrs.evolve(obs, pooled_host=Present(HostAccess(pool_entry="desk-9"))))
+    (text,) = (it.message for it in made.events if it.reason == "HostStillReserved")
+    assert "kubectl patch pooledremotemachine desk-9 " in text
+    assert kinds(made) == ["RemoveFinalizer"]
+
+
+@pytest.mark.parametrize("pooled_host", [GONE, UNREADABLE])
+def test_pool_without_a_known_reservation_delays_no_deletion(pooled_host):
+    made = look(deleted(down(machine(**spec(host=POOL)), pooled_host=pooled_host)))
+    assert (kinds(made), "HostStillReserved" in events(made)) == (["RemoveFinalizer"], False)
 
 
 def killed(began_with, edited_to, **parts):

@@ -23,6 +23,7 @@ from tests.model.observations import (
     infrastructure,
     kinds,
     look,
+    machine,
     node,
     pod,
     provider,
@@ -38,6 +39,11 @@ _HOST = "192.0.2.42:22"
 _DIRECT = HostAccess(ssh_key="ssh", addressed=True)
 _WRONG_KEY = HostAccess(address="192.0.2.42", ssh_key="shh", addressed=True)
 _POOLED = HostAccess(pooled=True)
+_POOL = {
+    "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1",
+    "kind": "RemoteMachine",
+    "spec": {"pool": "a"},
+}
 _THEIRS = young_capi(ours=False, bootstrap=None, infrastructure=None)
 
 
@@ -84,6 +90,11 @@ def test_finalizer_is_removed_if_provisioning_never_began(case, wanted):
         attrs.evolve(_stuck(taken=False), capi_machine=GONE, bootstrap=GONE),
         _stuck(_POOLED, pooled_host=Present(HostAccess(addressed=True))),
         _stuck(_POOLED, pooled_host=UNREADABLE),
+        _stuck(
+            HostAccess(),
+            view=machine(infrastructureSpec=_POOL),
+            pooled_host=Present(HostAccess(addressed=True)),
+        ),
         _stuck(bootstrapped=False, cluster=cluster(paused=True)),
     ],
 )

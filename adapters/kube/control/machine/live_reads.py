@@ -18,7 +18,7 @@ from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, al
 from fivespot.core.decision.observation import Observation, last_node_name
 from fivespot.core.decision.reading import read_pooled_host
 from fivespot.core.decision.reading.volumes import attached_claims, attached_to, blocking_volumes
-from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
+from fivespot.core.names import K0SMOTRON_POOLED_GROUP, K0SMOTRON_POOLED_KIND
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
 
@@ -53,8 +53,8 @@ class LiveReads:
         client = self._gateway.operations(urgent=self._urgent)
         if part is Part.SPEC_CHECK:
             return Present(await self._checks.check(client, obs, self._clock.now()))
-        if part is Part.POOLED_HOST and (host := value_of(obs.infrastructure)) is not None:
-            pool = await client.resolve(group_of(host.api_version), K0SMOTRON_POOLED_KIND)
+        if part is Part.POOLED_HOST:
+            pool = await client.resolve(K0SMOTRON_POOLED_GROUP, K0SMOTRON_POOLED_KIND)
             return read_pooled_host((await client.list(pool, meta.namespace)).each(), meta.name)
         if part is Part.CLUSTER:
             return await _get(client, self._watches, CLUSTERS, meta.namespace, machine.intent.cluster_name)

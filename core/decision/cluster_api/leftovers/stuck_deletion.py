@@ -17,6 +17,7 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.host_users import forget_host
 from fivespot.core.decision.cluster_api.known_host import is_known_host
 from fivespot.core.decision.cluster_api.ownership import has_capi_owner, reference
+from fivespot.core.decision.cluster_api.pool_reservation import may_have_pooled_host
 from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
 from fivespot.core.decision.knowledge import gone, value_of
 from fivespot.core.decision.observation import DependentView, HostAccess
@@ -52,7 +53,10 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     unblock_at = add_clamped(remote_machine.metadata.deleting_since, timeout)
     if context.now < unblock_at:
         return attrs.evolve(plan, requeue_times=(*plan.requeue_times, unblock_at))
-    return _unblock(context, plan, remote_machine, remote_machine.access)
+    access = remote_machine.access
+    if may_have_pooled_host(context, remote_machine):
+        access = attrs.evolve(access, pooled=True)
+    return _unblock(context, plan, remote_machine, access)
 
 
 def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, access: HostAccess) -> Plan:

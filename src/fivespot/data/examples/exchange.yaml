@@ -71,7 +71,6 @@ spec:
       port: 22
       user: k0s
       useSudo: true
-      cleanUpCommands: [systemctl stop k0sworker, /usr/local/bin/k0s reset]  # sudo may not find a bare k0s
       sshKeyRef: {name: risk-ssh}
   nodeTaints:
     - key: node.5spot.finos.org/lent

@@ -28,7 +28,7 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Remark]:
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
     found = lint(Fleet.from_documents([*documents, *machine]), at=at)
-    others = ("WindowOf24Hours", UNPROTECTED, "StartupTaintMissing", "ResetMayFail")
+    others = ("WindowOf24Hours", UNPROTECTED)
     return [it for it in found if it.code not in others]
 
 
@@ -254,11 +254,6 @@ FOLLOWED: list[tuple[list[Manifest], str, dict[str, Any]]] = [
         [scheduled_machine(reclaim={"rejoin": "NextWindow"}), windows("mon-sun 00:00 24:00")],
         "replace rejoin with",
         {"spec.reclaim": {"rejoinAfter": "1h"}},
-    ),
-    (
-        [changed(scheduled_machine(reclaim={}), {HOST: {"pool": "a"}}), NIGHTS],
-        "remove pool, and name the host with address and sshKeyRef",
-        {HOST: {"address": "192.0.2.1", "sshKeyRef": {"name": "a"}}},
     ),
     (
         [scheduled_machine(killIfCommands=["except:a"]), NIGHTS],
