@@ -14,16 +14,27 @@ from tests.k0s import page
 from tests.k0s.page import NAMESPACE
 from tests.k0s.rack import CREATED, Rack
 from tests.live import product
-from tests.live.k0smotron.workstation import infrastructure
+from tests.live.k0smotron.workstation import bootstrap, infrastructure
 from tests.support.controlplane.waiting import wait_until
-from tests.support.k0s.worker import SUDOER
+from tests.support.k0s.worker import LOAD_IMAGE, SUDOER
 from tests.support.node import pods
 from tests.support.resources import BUDGETS
 from tests.support.standins.cache import condition_of
 
 WITH_SUDO = infrastructure(user=SUDOER, useSudo=True)
+BARE_RESET = infrastructure(
+    user=SUDOER, useSudo=True, cleanUpCommands=["systemctl stop k0sworker", "k0s reset"]
+)
+"""A user's own reset, which fails after `hide_k0s_from_sudo`."""
 WORK = "sleep 1000000"
 """The program that each container of `tests.support.node.pods` runs."""
+
+
+def with_data_dir(folder: str) -> Object:
+    """Return a change of the spec that moves the data of k0s, with the tests' image."""
+    return bootstrap(
+        args=[f"--data-dir={folder}"], preK0sCommands=[LOAD_IMAGE.replace("/var/lib/k0s", folder)]
+    )
 
 
 class K0sDesk:
@@ -41,15 +52,15 @@ class K0sDesk:
         """Apply the machine of the page, with its own schedule and a merge patch of its spec."""
         _, machine = page.manifests(page.MACHINE, self.rack.version, self._number)
         machine["spec"]["schedule"]["name"] = self.name
-        self._put(SM, merged(machine["spec"], changes or {}))
+        self.put(SM, merged(machine["spec"], changes or {}))
 
     def open_window(self) -> None:
         """Activate the schedule."""
-        self._put(PROVIDERS, product.open_now(NAMESPACE)["spec"])
+        self.put(PROVIDERS, product.open_now(NAMESPACE)["spec"])
 
     def close_window(self) -> None:
         """Deactivate the schedule."""
-        self._put(PROVIDERS, product.closed_now(NAMESPACE)["spec"])
+        self.put(PROVIDERS, product.closed_now(NAMESPACE)["spec"])
 
     def join(self, changes: Object | None = None) -> None:
         """Apply the machine, open the window, and wait until the host has joined."""
@@ -60,6 +71,10 @@ class K0sDesk:
     def type(self, command: str) -> str:
         """Run an administrator's command, with the machine's name and namespace at its end."""
         return self.rack.terminal.type(f"{command} {self.name} -n {NAMESPACE}")
+
+    def remove_clean_up_commands(self) -> None:
+        """Leave the reset of the running loan to k0smotron."""
+        self.type("""kubectl patch --type=merge -p '{"spec":{"cleanUpCommands":null}}' remotemachine""")
 
     def run_pods(self, *scripts: str, grace: int = 30) -> None:
         """Have a pod for each script scheduled to the host, and wait until their programs run."""
@@ -90,6 +105,17 @@ class K0sDesk:
         self._create_in_child(
             BUDGETS, {"metadata": {"name": self.name, "labels": self._labels}, "spec": spec}
         )
+
+    def put(self, kind: Resource, spec: Object) -> None:
+        """Create its object of a kind, or replace the spec."""
+        gateway = self._clusters.management
+        try:
+            self._clusters.call(
+                gateway.create(kind, NAMESPACE, {"metadata": {"name": self.name}, "spec": spec})
+            )
+        except AlreadyExists:
+            change = {"op": "replace", "path": "/spec", "value": spec}
+            self._clusters.call(gateway.json_patch(kind, NAMESPACE, self.name, [change]))
 
     def get(self, kind: Resource) -> Object:
         """Return its object of a kind; an empty one if there is none."""
@@ -134,6 +160,11 @@ class K0sDesk:
                 and names.AGENT_HEARTBEAT in self.annotations
             ),
         )
+
+    def end_the_night(self) -> None:
+        """Deactivate the schedule, and wait until the host is out."""
+        self.close_window()
+        self.wait_until_out("Inactive")
 
     def wait_until_out(self, phase: str | None) -> None:
         """Wait until the machine has this phase, and its three objects and its Node are gone."""
@@ -185,13 +216,3 @@ class K0sDesk:
 
     def _create_in_child(self, kind: Resource, body: Object) -> None:
         self._clusters.call(self._clusters.child.create(kind, "default", body))
-
-    def _put(self, kind: Resource, spec: Object) -> None:
-        gateway = self._clusters.management
-        try:
-            self._clusters.call(
-                gateway.create(kind, NAMESPACE, {"metadata": {"name": self.name}, "spec": spec})
-            )
-        except AlreadyExists:
-            change = {"op": "replace", "path": "/spec", "value": spec}
-            self._clusters.call(gateway.json_patch(kind, NAMESPACE, self.name, [change]))

@@ -16,7 +16,7 @@ import pytest
 
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
 from tests.bench.fleets import SM
-from tests.k0s.desk import WITH_SUDO, K0sDesk
+from tests.k0s.desk import BARE_RESET, WITH_SUDO, K0sDesk
 from tests.k0s.rack import HOSTS, Rack
 from tests.support.node.pods import ENDS_AT_ONCE, NEVER_ENDS
 from tests.support.sizes import SEED
@@ -78,7 +78,7 @@ def _nights(random: Random) -> list[list[Loan]]:
     nights = []
     for steps in ([None], list(STEPS)):
         loans = [
-            Loan(ending, mishap, random.choice(steps), mishap is Mishap.FAILED_RESET or random.random() < 0.5)
+            Loan(ending, mishap, random.choice(steps), random.random() < 0.5)
             for ending, mishap in itertools.product(ENDINGS, Mishap)
         ]
         random.shuffle(loans)
@@ -108,9 +108,11 @@ def test_no_pod_outlives_its_loan(desks: list[K0sDesk], night: list[Loan], subte
 
 
 def _lend(desk: K0sDesk, loan: Loan) -> None:
+    login = WITH_SUDO if loan.with_sudo else {}
     if loan.mishap is Mishap.FAILED_RESET:
         desk.host.hide_k0s_from_sudo()
-    desk.join({"nodeDrainTimeout": loan.ending.drain_timeout} | (WITH_SUDO if loan.with_sudo else {}))
+        login = BARE_RESET
+    desk.join({"nodeDrainTimeout": loan.ending.drain_timeout} | login)
     desk.run_pods(ENDS_AT_ONCE, NEVER_ENDS, grace=loan.ending.grace)
     if loan.mishap is Mishap.REFUSED_SSH:
         desk.host.refuse_ssh()

@@ -1,39 +1,21 @@
-"""k0smotron hides a failed reset. The manual avoids one, and the controller and the agent report one."""
+"""k0smotron hides a failed reset. The controller and the agent report one."""
 
 import shlex
 
-import yaml
-
-from fivespot.core.api.merge_patch import merged
 from tests.bench.fleets import SM
 from tests.docs import sections
 from tests.k0s import page
-from tests.k0s.desk import WITH_SUDO, K0sDesk
-from tests.live.k0smotron.workstation import infrastructure
+from tests.k0s.desk import BARE_RESET, K0sDesk
 from tests.support.k0smotron.hosts import COMMAND_FAILED
 from tests.support.kubeadm.hosts import WITH_CONTROLLERS
 from tests.support.node.pods import NEVER_ENDS
 from tests.support.standins.cache import condition_of
 
 
-def _end_the_night(desk: K0sDesk) -> None:
-    desk.close_window()
-    desk.wait_until_out("Inactive")
-
-
-def test_sudo_of_the_manual_resets_with_a_short_path(desk: K0sDesk) -> None:
-    (lines,) = sections.blocks(page.PAGE, "With sudo", "yaml")
-    desk.host.hide_k0s_from_sudo()
-    desk.join(merged(infrastructure(**yaml.safe_load(lines)), WITH_SUDO))
-    desk.run_daemon()
-    _end_the_night(desk)
-    desk.require_reset()
-
-
 def test_node_that_registers_again_shows_the_missed_reset(desk: K0sDesk) -> None:
     desk.join()
     desk.host.refuse_ssh()
-    _end_the_night(desk)
+    desk.end_the_night()
     assert condition_of(desk.get(SM), "HostReset") == {}
     desk.host.shell("systemctl restart k0sworker")
     desk.wait("reports the missed reset", lambda: condition_of(desk.get(SM), "HostReset"))
@@ -44,8 +26,8 @@ def test_node_that_registers_again_shows_the_missed_reset(desk: K0sDesk) -> None
 
 def test_failed_join_names_the_missed_reset(desk: K0sDesk) -> None:
     desk.host.hide_k0s_from_sudo()
-    desk.join(WITH_SUDO)
-    _end_the_night(desk)
+    desk.join(BARE_RESET)
+    desk.end_the_night()
     desk.open_window()
     desk.wait("fails to join", lambda: "failed to run command" in desk.get(SM)["status"]["message"])
     assert COMMAND_FAILED in desk.get(SM)["status"]["message"], "the stand-in has another error"
@@ -57,9 +39,9 @@ def test_failed_join_names_the_missed_reset(desk: K0sDesk) -> None:
 
     # The removal of the failed Machine resets the host.
     desk.host.end_mishaps()
-    _end_the_night(desk)
+    desk.end_the_night()
     desk.require_reset()
-    desk.join(WITH_SUDO)
+    desk.join(BARE_RESET)
 
 
 def test_owner_ends_the_pod_that_a_failed_reset_left(desk: K0sDesk) -> None:
@@ -68,7 +50,7 @@ def test_owner_ends_the_pod_that_a_failed_reset_left(desk: K0sDesk) -> None:
         return [line.strip() for line in answer.splitlines() if line.startswith("  ")]
 
     desk.host.hide_k0s_from_sudo()
-    desk.join(WITH_SUDO)
+    desk.join(BARE_RESET)
     desk.run_daemon()
     desk.run_pods(NEVER_ENDS)
     desk.host.start_java()

@@ -1,36 +1,41 @@
 """A loan destroys neither the owner's files, nor a k0s that was there first."""
 
-import json
+import pytest
 
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
 from tests.bench.fleets import SM
-from tests.k0s.desk import K0sDesk
-from tests.k0s.page import NAMESPACE
+from tests.k0s.desk import K0sDesk, with_data_dir
 from tests.live.k0smotron.workstation import bootstrap, infrastructure
 from tests.support.standins.cache import condition_of
 
-FOLDER = "/srv/.k0s/kubelet"
-CUT = bootstrap(args=[f"--kubelet-root-dir={FOLDER}"])
 
-
-def test_file_beside_the_kubelets_folder_survives_a_loan(desk: K0sDesk) -> None:
-    desk.host.shell("touch /srv/thesis")
-    desk.describe(CUT)
+@pytest.mark.parametrize(
+    ("flag", "folder", "is_deleted"),
+    [
+        ("--kubelet-root-dir", "/srv/.k0s/kubelet", True),
+        ("--kubelet-root-dir", "/raid", False),
+        ("--data-dir", "/export", False),
+    ],
+)
+def test_owners_file_survives_a_loan(desk: K0sDesk, flag: str, folder: str, is_deleted: bool) -> None:
+    thesis = f"/{folder.split('/')[1]}/thesis"
+    desk.host.shell(f"install -D /dev/null {thesis}")
+    moved = with_data_dir(folder) if flag == "--data-dir" else bootstrap(args=[f"{flag}={folder}"])
+    desk.describe(moved)
     desk.open_window()
     desk.wait("is refused", lambda: condition_of(desk.get(SM), "Ready").get("reason") == "HarmfulReset")
     assert not desk.get(MACHINES)
 
-    # Without its commands, the RemoteMachine is that of a loan which 0.9.0 has begun.
-    desk.join(CUT | infrastructure(cleanUpCommands=["true"]))
-    patch = json.dumps({"spec": {"cleanUpCommands": None}})
-    desk.rack.terminal.type(
-        f"kubectl patch remotemachine {desk.name} -n {NAMESPACE} --type=merge -p '{patch}'"
-    )
-    assert (desk.host.root / FOLDER.lstrip("/")).exists()
-    desk.close_window()
-    desk.wait_until_out("Inactive")
+    # Without its commands, the RemoteMachine is that of a loan which a release without the rule has begun.
+    desk.join(moved | infrastructure(cleanUpCommands=["true"]))
+    desk.remove_clean_up_commands()
+    assert (
+        desk.host.root / folder.lstrip("/") / ("kubelet" if flag == "--data-dir" else "") / "pods"
+    ).exists()
+    desk.end_the_night()
     desk.require_reset()
-    assert desk.host.shell("find /srv/thesis /srv/.k0s").split() == ["/srv/thesis", "/srv/.k0s"]
+    assert (desk.host.root / thesis.lstrip("/")).exists()
+    assert (desk.host.root / folder.lstrip("/")).exists() != is_deleted
 
 
 def test_k0s_that_was_there_first_survives_a_failed_join(desk: K0sDesk) -> None:
@@ -43,8 +48,7 @@ def test_k0s_that_was_there_first_survives_a_failed_join(desk: K0sDesk) -> None:
     desk.wait(
         "fails to join", lambda: "failed to run command" in desk.get(SM).get("status", {}).get("message", "")
     )
-    desk.close_window()
-    desk.wait_until_out("Inactive")
+    desk.end_the_night()
     assert (desk.host.is_reset, desk.host.runs_k0s) == (False, True), desk.report()
     assert condition_of(desk.get(SM), "HostReset")["reason"] == "HostNotReset"
 

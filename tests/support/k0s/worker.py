@@ -1,7 +1,7 @@
 """A workstation with sshd and Java, on which k0smotron can install a k0s worker, and its mishaps."""
 
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from tests.support.k0s.hosts import K0S, KUBERNETES, K0sHost
@@ -92,6 +92,20 @@ class Worker(K0sHost):
     def hide_k0s_from_sudo(self) -> None:
         """Give sudo a `secure_path` without /usr/local/bin."""
         write_files(self.root, {_SECURE_PATH: "Defaults secure_path=/sbin:/bin:/usr/sbin:/usr/bin\n"})
+
+    @contextmanager
+    def without_systemctl(self) -> Iterator[None]:
+        """During the block, `systemctl stop` fails for sudo, and a stand-in for OpenRC stops the service."""
+        scripts = {
+            "usr/local/sbin/systemctl": '#!/bin/sh\n[ "$1" != stop ] && exec /usr/bin/systemctl "$@"\n',
+            "usr/local/sbin/rc-service": '#!/bin/sh\nexec /usr/bin/systemctl "$2" "$1"\n',
+        }
+        write_files(self.root, scripts)
+        try:
+            yield
+        finally:
+            for path in scripts:
+                (self.root / path).unlink()
 
     def end_mishaps(self) -> None:
         """Undo `refuse_ssh` and `hide_k0s_from_sudo`."""
