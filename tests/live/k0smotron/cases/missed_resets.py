@@ -3,11 +3,12 @@
 from functools import partial
 from typing import Final
 
-from fivespot.adapters.kube.client.resources import NODES
+from fivespot.adapters.kube.client.resources import NODES, Object
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.bench.fleets import SM
-from tests.live.k0smotron.workstation import Case, Workstation, named
-from tests.support.k0smotron.hosts import Ssh
+from tests.live.k0smotron.floor import NAMESPACE
+from tests.live.k0smotron.workstation import Case, Workstation, infrastructure, named
+from tests.support.k0smotron.hosts import DOMAIN, Ssh
 from tests.support.node import pods
 from tests.support.resources import BUDGETS
 from tests.support.standins.cache import condition_of
@@ -40,10 +41,28 @@ def refused_ssh(end: Case, at: Workstation) -> None:
 
 
 def failed_reset(end: Case, at: Workstation) -> None:
-    _lend(at)
+    _lend(at, infrastructure(cleanUpCommands=["systemctl stop k0sworker", "k0s reset"]))
     at.host.finds_k0s = False
     end(at)
     assert (at.host.containers, at.host.running, at.host.is_reset) == (0, False, False)
+
+
+def sudo_that_does_not_find_k0s_misses_no_reset(at: Workstation) -> None:
+    at.host.finds_k0s = False
+    at.join()
+    kill_switch(at)
+    assert at.host.is_reset
+
+
+def reclaimed_host_is_reset_and_stays_reserved(at: Workstation) -> None:
+    floor = at.floor
+    host = {"address": at.name + DOMAIN, "user": "ops", "useSudo": True, "sshKeyRef": {"name": "ssh"}}
+    floor.put(floor.release.pooled_machines, at.name, {"pool": at.name, "machine": host})
+    at.host.finds_k0s = False
+    _lend(at, infrastructure(pool=at.name, address=None, sshKeyRef=None))
+    reclaim(at)
+    pooled = floor.call(floor.gateway.get(floor.release.pooled_machines, NAMESPACE, at.name))
+    assert (at.host.is_reset, pooled["status"]["reserved"]) == (True, True)
 
 
 def node_that_registers_again_is_reported(at: Workstation) -> None:
@@ -60,14 +79,18 @@ def node_that_registers_again_is_reported(at: Workstation) -> None:
     assert (condition["status"], condition["reason"]) == ("False", "NodeRegisteredAgain")
 
 
-def _lend(at: Workstation) -> None:
-    at.join({"killIfCommands": ["java"]})
+def _lend(at: Workstation, changes: Object | None = None) -> None:
+    at.join({"killIfCommands": ["java"], **(changes or {})})
     spec = {"containers": [pods.main(pods.NEVER_ENDS)], "terminationGracePeriodSeconds": 600}
     at.run_pod({"metadata": {"labels": {"host": at.name}}, "spec": spec})
     assert at.host.containers == 1
 
 
-CASES: Final = named(node_that_registers_again_is_reported) | {
+CASES: Final = named(
+    node_that_registers_again_is_reported,
+    sudo_that_does_not_find_k0s_misses_no_reset,
+    reclaimed_host_is_reset_and_stays_reserved,
+) | {
     f"{end.__name__}_with_{mishap.__name__}": partial(mishap, end)
     for end in (kill_switch, drain_timeout, reclaim)
     for mishap in (refused_ssh, failed_reset)
