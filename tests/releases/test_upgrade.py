@@ -47,6 +47,7 @@ from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import CLOSED
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import CAPI, MACHINES
+from tests.support.site.standins import HOSTS
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 every_release = pytest.mark.parametrize("release", RELEASES)
@@ -100,6 +101,13 @@ SINCE_21DA6BA = {
 }
 SINCE_1BD286F = {"plain-off": "Active", "plain-tainted": "Active", "plain-overdue": "Inactive"}
 SINCE_2C9C839 = {"not-reset": "Inactive"}
+SINCE_E97019C = {
+    "harmful": "Pending",
+    "corrected": "Active",
+    "with-sudo": "Active",
+    "mistyped": "Inactive",
+    "plain-revoked": "ShuttingDown",
+}
 IN_THE_NEXT_RELEASE: dict[str, str] = {}
 ADDED = {
     FIRST: PHASES,
@@ -110,6 +118,7 @@ ADDED = {
     "21da6ba": SINCE_21DA6BA,
     "1bd286f": SINCE_1BD286F,
     "2c9c839": SINCE_2C9C839,
+    "e97019c": SINCE_E97019C,
 }
 """The machines that each release has added to the story, with their phases."""
 
@@ -394,6 +403,36 @@ def test_proof_of_a_missed_reset_stays(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
             assert here.condition("HostReset", "not-reset")["reason"] == "NodeRegisteredAgain"
+
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("e97019c"))
+def test_known_host_and_safe_resets_stay(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            assert here.status("held")["lastHost"] == "192.0.2.3:22"
+            assert "lastHost" not in here.status("mistyped")
+            assert here.condition("HostReset", "mistyped")["reason"] == "HostNotReset"
+            assert (here.condition("Ready", "harmful")["reason"], here.made("harmful")) == ("HarmfulReset", [])
+            assert (here.get(HOSTS, "corrected") or {})["spec"] == hosts["corrected"]["spec"]
+
+    hosts = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "RemoteMachine"}
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("e97019c"))
+def test_drain_without_consent_finishes(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            assert here.status("plain-revoked")["decidedBy"] == "NoConsent"
+            here.budget("web", 9)
+            await here.rest(120)
+            assert "web-5" in here.evicted()
+            assert "plain-revoked" not in _open(_plain_nodes(here))
+            assert LENT_SINCE not in here.node("plain-revoked")["metadata"].get("annotations", {})
 
     run_virtually(story)
 

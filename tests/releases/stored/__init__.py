@@ -11,7 +11,7 @@ from fivespot.cli.sandbox.apiserver.server import ApiServer
 _FOLDER = Path(__file__).parent
 RELEASES = (
     "161a7c0", "3cd6df6", "16b439c", "a92d013", "02f304d", "18803d0", "21da6ba", "1bd286f", "2c9c839",
-    "6a6d669", "7a81d44", "a9c3100", "3ca60a1", "bdc957d",
+    "6a6d669", "7a81d44", "a9c3100", "3ca60a1", "bdc957d", "e97019c",
 )  # fmt: skip
 """The commits, oldest first."""
 FIRST, LAST = RELEASES[0], RELEASES[-1]

@@ -26,7 +26,7 @@ from tests.support.site.node_controllers import UNREACHABLE, tolerations
 from tests.support.site.plain_node import CLOSED, PROGRAM, PlainNode
 from tests.support.site.scenario import NAMESPACE, NOON, gateway_to
 from tests.support.site.site import SCHEDULES
-from tests.support.site.standins import MADE
+from tests.support.site.standins import HOSTS, MADE
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GROUP = "spotschedules.5spot.finos.org/v1alpha1"
@@ -47,6 +47,11 @@ PROVIDERS = {
 }
 TAINT = {"key": "lent", "value": "yes", "effect": "NoSchedule"}
 JAVA = {"killIfCommands": ["java"]}
+WIPES_DATA = {
+    "apiVersion": "bootstrap.cluster.x-k8s.io/v1beta1",
+    "kind": "K0sWorkerConfig",
+    "spec": {"version": "v1.31.2+k0s.0", "args": ["--kubelet-root-dir=/data"]},
+}
 MACHINES = {
     "active": ("open", {"nodeTaints": [TAINT], "machineTemplate": {"labels": {"floor": "2"}}}),
     "draining": ("closing", {"gracefulShutdownTimeout": "2h", "nodeDrainTimeout": "1h"}),
@@ -61,6 +66,10 @@ MACHINES = {
     "unreachable": ("open", JAVA | {"kubeconfigSecretRef": {"name": "missing"}}),
     "cordoned": ("open", {}),
     "not-reset": ("closing", {}),
+    "harmful": ("open", {"bootstrapSpec": WIPES_DATA}),
+    "corrected": ("open", {}),
+    "with-sudo": ("open", JAVA),
+    "mistyped": ("open", {}),
     "pending": ("open", {}),
 }
 GAME = {"killIfCommands": [PROGRAM]}
@@ -98,6 +107,7 @@ PLAIN_NODES = {
     "plain-off": ("open", {}),
     "plain-tainted": ("open", {}),
     "plain-overdue": ("unfrozen", {}),
+    "plain-revoked": ("open", {"gracefulShutdownTimeout": "2h", "nodeDrainTimeout": "1h"}),
     "plain-opening": ("open", GAME),
 }
 
@@ -142,8 +152,16 @@ def _changes_list(change: Revision) -> bool:
 def _add(here: Lab, name: str) -> None:
     provider, spec = MACHINES[name]
     host = {"address": f"192.0.2.{[*MACHINES].index(name) + 1}", "user": "k0s", "sshKeyRef": {"name": "ssh"}}
+    if name == "with-sudo":
+        host |= {"user": "lender", "useSudo": True}
     remote = {"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachine", "spec": host}
     here.add_machine(name, schedule=_reference(provider), infrastructureSpec=remote, **spec)
+
+
+def _change_host(here: Lab, name: str, part: str, **fields: object) -> None:
+    """Add fields to the spec or the status of a RemoteMachine."""
+    host = here.get(HOSTS, name) or {}
+    here.management.world.store.put(HOSTS, (NAMESPACE, name), host | {part: host.get(part, {}) | fields})
 
 
 def _add_plain(here: Lab, name: str) -> PlainNode:
@@ -254,7 +272,7 @@ async def _kill_despite_manifest(here: Lab, name: str) -> None:
 
 async def _use(here: Lab) -> None:
     """Do what users, owners and agents do in 150 seconds."""
-    for name in [*MACHINES][:-1]:
+    for name in [*MACHINES][:-2]:
         _add(here, name)
     plain = {name: _add_plain(here, name) for name in [*PLAIN_NODES][:-1]}
     await here.rest(10)
@@ -279,6 +297,9 @@ async def _use(here: Lab) -> None:
     _add_pod(here, "job-2", "plain-asleep", grace=600)
     here.others.slow_pods.add("job-2")
     here.budget("web", 0)
+    _add_pod(here, "web-5", "plain-revoked")
+    plain["plain-revoked"].consent(None)
+    _change_host(here, "corrected", "spec", customCleanUpCommands=[])
     label = "manualspotschedules.spotschedules.5spot.finos.org"
     closing = here.get(label, "closing") or {}
     closed = {**closing, "metadata": {**closing["metadata"], "generation": 2}, "spec": {"active": False}}
@@ -295,7 +316,11 @@ async def _use(here: Lab) -> None:
     here.child.create("v1", "nodes", registration)
     here.others.joins = False
     _add(here, "pending")
-    await here.rest(20)
+    _add(here, "mistyped")
+    await here.rest(5)
+    _change_host(here, "mistyped", "status", failureReason="ProvisionFailed")
+    refer_to(here, "mistyped", "closed")
+    await here.rest(15)
     _add_plain(here, "plain-opening")
     await here.rest(10)
 
