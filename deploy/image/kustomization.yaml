@@ -4,4 +4,4 @@ kind: Component
 images:
 - name: 5spot
   newName: localhost/5spot
-  newTag: 0.10.0
+  newTag: 0.11.0

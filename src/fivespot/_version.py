@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime
 
-VERSION = "0.10.0"
+VERSION = "0.11.0"
 
 BUILT = datetime(2026, 11, 1, tzinfo=UTC)
 """Not after this version was made: a clock that says less is wrong, and no schedule is answered by it."""

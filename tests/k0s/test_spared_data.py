@@ -20,7 +20,7 @@ def test_file_beside_the_kubelets_folder_survives_a_loan(desk: K0sDesk) -> None:
     desk.wait("is refused", lambda: condition_of(desk.get(SM), "Ready").get("reason") == "HarmfulReset")
     assert not desk.get(MACHINES)
 
-    # Without its commands, the RemoteMachine is that of a loan which 0.9.0 has begun.
+    # Without its commands, the RemoteMachine is that of a loan in stored format 10.
     desk.join(CUT | infrastructure(cleanUpCommands=["true"]))
     patch = json.dumps({"spec": {"cleanUpCommands": None}})
     desk.rack.terminal.type(

@@ -415,7 +415,10 @@ def test_known_host_and_safe_resets_stay(release: str) -> None:
             assert here.status("held")["lastHost"] == "192.0.2.3:22"
             assert "lastHost" not in here.status("mistyped")
             assert here.condition("HostReset", "mistyped")["reason"] == "HostNotReset"
-            assert (here.condition("Ready", "harmful")["reason"], here.made("harmful")) == ("HarmfulReset", [])
+            assert (here.condition("Ready", "harmful")["reason"], here.made("harmful")) == (
+                "HarmfulReset",
+                [],
+            )
             assert (here.get(HOSTS, "corrected") or {})["spec"] == hosts["corrected"]["spec"]
 
     hosts = {it["metadata"]["name"]: it for it in objects_of(release) if it["kind"] == "RemoteMachine"}
