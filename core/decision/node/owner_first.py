@@ -19,7 +19,7 @@ def owner_first_condition(node: str, spec: ScheduledMachineSpec, beat: Heartbeat
         remedy = "to see why its service fails, run on the host: sudo journalctl --unit 5spot-owner-first"
     elif spec.reclaim is not None and spec.reclaim.owner_first:
         remedy = (
-            "if the agent was installed by hand, upgrade it, or run on the host: "
+            "if the agent was installed by hand, run on the host: "
             f"sudo {AGENT_PROGRAM} install --owner-first; "
             "otherwise check 5spot-owner-first.service there, which deploy/node-agent-pod does not have"
         )
