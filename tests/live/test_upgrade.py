@@ -1,6 +1,5 @@
 """Lent hosts of both ways on a real API server: an upgrade from the last release, and the way back."""
 
-import json
 import sys
 import tempfile
 from contextlib import AbstractContextManager, ExitStack
@@ -9,15 +8,15 @@ from pathlib import Path
 from typing import Any
 
 from fivespot._version import VERSION
-from fivespot.core.names import AGENT_HEARTBEAT, AGENT_TAINT
+from fivespot.core.names import AGENT_TAINT
 from tests.adapters.node.started import program, running, unique
 from tests.agent.running import RunningAgent, agent
-from tests.cli.running import run
 from tests.live import managed, product
-from tests.live.own_node import kubelet, stored
+from tests.live.own_node import kubelet
 from tests.live.product import IN_CHILD, ROOT, TIMEOUT, World
 from tests.live.ways import add_machine
 from tests.releases.last import unpack
+from tests.support import builders
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.logind_replay import replayed_logind
@@ -30,9 +29,11 @@ REQUIRED, LISTED, LOCKED, AGENTLESS, UNLISTED = (
     {f"{way.name}-{kind}": way for way in WAYS}
     for kind in ("required", "listed", "locked", "agentless", "unlisted")
 )
-WATCHED = REQUIRED | LISTED | LOCKED
-HOSTS = WATCHED | AGENTLESS | UNLISTED
-(PLAIN_LOCKED,) = (name for name, way in LOCKED.items() if way is PlainNodeWay)
+HAND_WRITTEN = "hand-written"
+"""A machine of Cluster API with a list and sudo, but without a start-up taint or clean-up commands."""
+WATCHED = (*REQUIRED, *LISTED, *LOCKED, HAND_WRITTEN)
+HOSTS = (*WATCHED, *AGENTLESS, *UNLISTED)
+CLUSTER_API_KINDS = ("machines", "k0sworkerconfigs", "remotemachines")
 AGENT = "from fivespot.agent.main import main; main()"
 
 
@@ -45,18 +46,43 @@ def _running_pods(world: World) -> dict[str, str]:
     }
 
 
+def _cluster_api_objects(world: World) -> dict[tuple[str, str], str]:
+    """Return the uid of each Machine, bootstrap object and RemoteMachine that is not being deleted."""
+    return {
+        (kind, meta["name"]): meta["uid"]
+        for kind in CLUSTER_API_KINDS
+        for item in world.get(NAMESPACE, kind)
+        if "deletionTimestamp" not in (meta := item["metadata"])
+    }
+
+
+def _hand_written(listed: str) -> dict[str, Any]:
+    host = {"address": f"{HAND_WRITTEN}.invalid", "user": "lender", "useSudo": True}
+    specs = {
+        "spec.bootstrapSpec.spec": {"version": "v1.31.2+k0s.0"},
+        "spec.infrastructureSpec.spec": host | {"sshKeyRef": {"name": "ssh"}},
+    }
+    return builders.changed(product.machine(NAMESPACE, HAND_WRITTEN, killIfCommands=[listed]), specs)
+
+
 def _lend(world: World, listed: str) -> None:
     product.namespace_with_cluster(world, NAMESPACE, "grid")
     world.apply(product.open_now(NAMESPACE))
+    programs = {"killIfCommands": [listed]}
     spec: dict[str, Any]
-    for hosts, spec in (
-        (REQUIRED, {"killIfCommands": [listed], "reclaim": {"requireAgent": True}}),
-        (LISTED | AGENTLESS, {"killIfCommands": [listed]}),
-        (LOCKED, {"reclaim": {"onUnlock": True}}),
-        (UNLISTED, {}),
+    on_plain_node: dict[str, Any]
+    for hosts, spec, on_plain_node in (
+        (REQUIRED, programs | {"reclaim": {"requireAgent": True}}, {}),
+        (LISTED, programs, {}),
+        # By default, a plain Node does not open without its agent, or within five minutes of a lock.
+        (AGENTLESS, programs, {"reclaim": {"requireAgent": False}}),
+        (LOCKED, {"reclaim": {"onUnlock": True}}, {"reclaim": {"onUnlock": True, "awayFor": "10s"}}),
+        (UNLISTED, {}, {}),
     ):
         for name, way in hosts.items():
-            add_machine(world, way, NAMESPACE, name, **spec)
+            more = on_plain_node if way is PlainNodeWay else {}
+            add_machine(world, way, NAMESPACE, name, **(spec | more))
+    world.apply(_hand_written(listed))
     wait_until(lambda: all(world.plane.get("node", name) for name in WATCHED), seconds=240, what="Nodes")
 
 
@@ -81,27 +107,16 @@ def _barriers(world: World) -> dict[str, list[str]]:
     }
 
 
-def _await_rest(world: World, *, is_upgraded: bool) -> None:
-    """Wait until the agents have answered this controller, and the right Nodes take no new pods."""
+def _await_rest(world: World) -> None:
+    """Wait until the agents are ready, and only the Node that lacks a required one is tainted."""
 
     def are_agents_ready() -> bool:
-        words = stored(world.plane, PLAIN_LOCKED)["annotations"].get(AGENT_HEARTBEAT, "").split()
         ready = (world.condition(NAMESPACE, name, "AgentReady").get("status") for name in WATCHED)
-        return ("away-for" in words) is is_upgraded and set(ready) == {"True"}
+        return set(ready) == {"True"}
 
     wait_until(are_agents_ready, seconds=240, what="the agents' heartbeats")
-    tainted = {name: [AGENT_TAINT] for name in AGENTLESS if is_upgraded}
+    tainted = {name: [AGENT_TAINT] for name, way in AGENTLESS.items() if way is not PlainNodeWay}
     wait_until(lambda: _barriers(world) == tainted, seconds=240, what=f"the taints are {tainted}")
-
-
-def _named_by_doctor(world: World) -> list[set[str]]:
-    """Return the machines of each warning about the upgrade."""
-    done = run("doctor", "--kubeconfig", world.plane.admin_kubeconfig, "--allow-local-child", "-o", "json")
-    return [
-        {key.removeprefix(f"{NAMESPACE}/") for key in finding["machines"]}
-        for finding in json.loads(done.out)
-        if finding["subject"] == "upgrade"
-    ]
 
 
 def _switch(world: World, checkout: Path, source: Path, priority: int) -> None:
@@ -142,19 +157,20 @@ def test_upgrade_and_rollback_end_no_pod(start_control_plane: StartControlPlane,
             bus = logind.address if name in LOCKED else f"unix:path={tmp_path}/no-bus"
             stack.enter_context(_released_agent(world, released, name, bus))
         world.wait_for_phases(NAMESPACE, dict.fromkeys(HOSTS, "Active"), seconds=240)
-        _await_rest(world, is_upgraded=False)
+        _await_rest(world)
         world.apply(*(managed.pod(NAMESPACE, name, name) for name in HOSTS))
         wait_until(lambda: len(_running_pods(world)) == len(HOSTS), seconds=TIMEOUT, what="the pods run")
         pods = _running_pods(world)
-        assert _named_by_doctor(world) == [set(AGENTLESS), {PLAIN_LOCKED}]
+        objects = _cluster_api_objects(world)
+        assert {(kind, HAND_WRITTEN) for kind in CLUSTER_API_KINDS} <= objects.keys()
 
         today = (ROOT, ROOT / "src")
         for priority, (checkout, source) in enumerate((today, (released, released), today), 1):
             _switch(world, checkout, source, priority)
-            _await_rest(world, is_upgraded=checkout == ROOT)
+            _await_rest(world)
             assert world.phases(NAMESPACE) == dict.fromkeys(HOSTS, "Active")
             assert _running_pods(world) == pods
-        assert _named_by_doctor(world) == []
+            assert _cluster_api_objects(world) == objects
         writes = world.writes(product.CONTROLLER, IN_CHILD)
         first, second, third, fourth = (version for version, _ in groupby(it["userAgent"] for it in writes))
         assert first == third != second == fourth == f"5spot/{VERSION}"
