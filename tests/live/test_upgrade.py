@@ -171,6 +171,8 @@ def test_upgrade_and_rollback_end_no_pod(start_control_plane: StartControlPlane,
             assert world.phases(NAMESPACE) == dict.fromkeys(HOSTS, "Active")
             assert _running_pods(world) == pods
             assert _cluster_api_objects(world) == objects
+        host = world.get(NAMESPACE, "remotemachines", HAND_WRITTEN)
+        assert host["spec"]["customCleanUpCommands"][-1] == "/usr/local/bin/k0s reset"
         writes = world.writes(product.CONTROLLER, IN_CHILD)
         first, second, third, fourth = (version for version, _ in groupby(it["userAgent"] for it in writes))
         assert first == third != second == fourth == f"5spot/{VERSION}"

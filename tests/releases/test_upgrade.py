@@ -198,7 +198,15 @@ def test_stored_objects_lose_no_field(release: str) -> None:
 def test_upgrade_touches_no_machine(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
-            assert disturbances(here) == []
+            changes = disturbances(here)
+            if "with-sudo" in _stored_phases(release):
+                (completed,) = changes
+                assert completed.new["spec"].keys() - completed.old["spec"].keys() == {
+                    "customCleanUpCommands"
+                }
+                assert completed.key[1] == "with-sudo"
+            else:
+                assert changes == []
             # A Node gets the new labels in one write, its agent's list in another, and nothing else.
             nodes = [change for change in here.changes if change.resource == "nodes"]
             nodes = [change for change in nodes if change.key[1] not in {*PLAIN_NODES, "unlocked"}]
