@@ -293,7 +293,7 @@ AGENT_NOT_SEEN: Final = _reason("AgentNotSeen", _FAULT,
     "no heartbeat after four minutes: the node agent does not run",
     "on the host, run `5spot-agent check`, or install the agent; with a DaemonSet, check its pod and image")
 AGENT_SILENT: Final = _reason("AgentSilent", _FAULT,
-    "the node agent has not renewed its heartbeat for three minutes",
+    "the node agent has not renewed its heartbeat for three minutes in which its cluster has answered",
     "on the host, run `systemctl status 5spot-reclaim-agent` and `5spot-agent check`")
 AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
     "after four minutes, the node agent still watches for another list, or ignores a field of `spec.reclaim`",

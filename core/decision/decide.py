@@ -229,6 +229,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         check_spec=spec_dry_run_at is not None and spec_dry_run_at <= context.now,
         due_record=None if plan.groups else due_record(context, status),
         stops_pods=plan.stops_pods,
+        overdue_node=reported.overdue_node,
     )
 
 

@@ -48,9 +48,8 @@ class HeartbeatTimer:
     def _end_outage(self, monotonic: float) -> None:
         if self._unread_since is None:
             return
-        # The heartbeat must not age during the outage, because the agent may have been unable to write.
-        outage_seconds = monotonic - self._unread_since
-        self._heartbeat_seen_at += outage_seconds
+        # The agent gets a whole new period, because it may have been unable to write.
+        self._heartbeat_seen_at = monotonic
         self._first_at = None  # restart the count of how long the agent has reported the same triggers
         self._unread_since = None
 

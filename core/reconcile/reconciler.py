@@ -65,6 +65,7 @@ class Reconciler:
     Attributes:
         check_later: schedules a call of `check_spec` for a key, at a time when no other work waits.
         record_later: likewise, a call of `write_record`.
+        probe_cluster: called with the key and `Decision.overdue_node` after each decision.
         warn: publishes an Event that no write of status carries.
         created: called with the key of a machine whose objects were just created.
         postpones_status: returns whether to postpone the first status write of such a machine. If so, the
@@ -86,6 +87,7 @@ class Reconciler:
     metrics: ReconcileMetrics | None = None
     check_later: Callable[[str], None] = lambda _: None
     record_later: Callable[[str], None] = lambda _: None
+    probe_cluster: Callable[[str, str], None] = lambda _key, _node: None
     warn: Callable[[MachineView, Event], None] = lambda _view, _event: None
     created: Callable[[str], None] = lambda _: None
     postpones_status: Callable[[str], bool] = lambda _: False
@@ -109,6 +111,7 @@ class Reconciler:
         memory.remember_decision(decision, self.clock.monotonic())
         self._follow_leaving_pods(view, decided, memory)
         requeue_for_metrics = self._count_provider_read(view, decision)
+        self.probe_cluster(key, decision.overdue_node)
         if decision.check_spec:
             self.check_later(key)
         if self.postpones_status(key) and only_reports_creation(view.status, decision):

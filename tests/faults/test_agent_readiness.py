@@ -3,6 +3,7 @@
 The test writes the heartbeats, by a clock that is wrong and runs backwards.
 """
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 
@@ -15,7 +16,7 @@ from fivespot.core.agent.config.node_list import config_in_annotation
 from fivespot.core.agent.node import is_labelled
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_TAINT, WANTED_UNTIL_ANNOTATION
-from tests.support.faultyapi.faults import Answer, CutStream
+from tests.support.faultyapi.faults import Answer, CutStream, Hold, MuteStream, Rule
 from tests.support.heartbeats import AWAY, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.virtual_time import VirtualClock, run_virtually
@@ -220,6 +221,91 @@ def test_outage_of_the_child_cluster_blames_no_agent() -> None:
         await beat(here, 10)
         assert state(here) == WATCHING
         assert "AgentSilent" not in warned(here)
+
+    run(story)
+
+
+def count_probes(here: Lab) -> Rule:
+    return here.child.faults.add(times=None, verb="get", resource="nodes")
+
+
+async def hang(here: Lab, seconds: float) -> None:
+    """The child cluster accepts connections, but sends nothing."""
+    over = asyncio.Event()
+    rule = here.child.faults.add(Hold(over), times=None)
+    here.child.faults.on_streams(MuteStream(over))
+    await here.rest(seconds)
+    rule.remove()
+    over.set()
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize(("after", "seconds"), [(85, 105), (115, 60), (175, 30), (30, 600)])
+def test_hang_gives_the_agent_a_whole_new_period(after: int, seconds: int) -> None:
+    async def story(here: Lab) -> None:
+        await beat(here, after)
+        await hang(here, seconds)
+        await here.rest(175)
+        assert "AgentSilent" not in warned(here)
+        await here.rest(30)
+        assert state(here) == SILENT
+
+    run(story)
+
+
+@pytest.mark.quick(0)
+def test_stalled_watch_blames_no_agent() -> None:
+    async def story(here: Lab) -> None:
+        await beat(here, 1)
+        over = asyncio.Event()
+        here.child.faults.add(MuteStream(over), times=None, verb="watch", resource="nodes")
+        here.child.faults.on_streams(MuteStream(over), resource="nodes")
+        for _ in range(3):
+            await beat(here, 120)
+        assert state(here) == WATCHING
+        assert "AgentSilent" not in warned(here)
+
+    run(story)
+
+
+def test_cluster_is_probed_only_until_the_verdict() -> None:
+    async def story(here: Lab) -> None:
+        probes = count_probes(here)
+        for _ in range(3):
+            await beat(here, 140)
+        assert probes.hits == 0
+        await here.rest(51)
+        assert state(here) == SILENT
+        sent = probes.hits
+        await here.rest(600)
+        assert (state(here), probes.hits) == (SILENT, sent)
+
+    run(story)
+
+
+@pytest.mark.quick(0)
+def test_refused_probe_hides_no_silent_agent() -> None:
+    async def story(here: Lab) -> None:
+        here.child.faults.add(Answer(403, "Forbidden"), times=None, verb="get", resource="nodes")
+        await beat(here, 191)
+        assert state(here) == SILENT
+
+    run(story)
+
+
+@pytest.mark.quick(0)
+def test_machines_of_a_cluster_share_the_probes() -> None:
+    async def story(here: Lab) -> None:
+        names = [f"other-{number}" for number in range(10)]
+        for name in names:
+            here.add_machine(name, killIfCommands=["java"])
+            await here.until_lent("java", "owner-first", name=name)
+        probes = count_probes(here)
+        for name in names:
+            here.change_node(name, annotations=heartbeat("java", here.clock.now() + timedelta(days=1)))
+        await here.rest(191)
+        assert {here.condition("AgentReady", name)["reason"] for name in names} == {"AgentSilent"}
+        assert 0 < probes.hits < 2 * len(names)
 
     run(story)
 

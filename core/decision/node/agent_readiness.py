@@ -47,6 +47,10 @@ _UNREADABLE_NODE_GRACE: Final = timedelta(minutes=2)
 """How long the condition stays True while the Node cannot be read, as after the start of a controller."""
 _FIRST_LOCK_TIMEOUT: Final = timedelta(hours=4)
 """How long a desktop that has reported no lock may keep its Node closed without a Warning."""
+PROBE_INTERVAL: Final = timedelta(seconds=5)
+"""The time between two probes of a cluster."""
+_PROBE_LEAD: Final = timedelta(seconds=30)
+"""How long before a heartbeat expires the probes begin. A healthy agent has renewed it by then."""
 
 
 @attrs.frozen
@@ -55,12 +59,14 @@ class Readiness:
 
     `until` is when AgentReady may change through time alone. `watches_for_owner` says that a living agent has
     confirmed the spec's programs and triggers. AgentReady needs more, such as the sleep lock of `keepAwake`.
+    `overdue_node` is that of `Decision`.
     """
 
     condition: ConditionState | None = None
     until: datetime | None = None
     owner_first: ConditionState | None = None
     watches_for_owner: bool = False
+    overdue_node: str = ""
 
 
 _NO_AGENT: Final = Readiness()
@@ -78,6 +84,8 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
     stored = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined_node is not None:
         readiness = _readiness_from_heartbeat(context, context.joined_node, spec, stored)
+        if _needs_probes(context, context.joined_node, stored):
+            readiness = attrs.evolve(readiness, overdue_node=context.joined_node.name)
         if _watches_for_owner(context, context.joined_node, spec, readiness):
             return attrs.evolve(readiness, watches_for_owner=True)
         return _with_taint_in_message(readiness) if has_stopped_watching(context) else readiness
@@ -143,10 +151,9 @@ def _readiness_from_heartbeat(
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _starting_or_problem(context, stored, starting, problem)
     stored_reason = stored.reason if stored is not None else ""
-    silent_at = _heartbeat_expiry(context, context.policy.agent_silent_after)
+    silent_at = _silence_check_at(context)
     has_timed_out = silent_at is not None and context.now >= silent_at
-    is_still_silent = stored_reason == reasons.AGENT_SILENT and _may_heartbeat_be_old(context)
-    if has_timed_out or is_still_silent:
+    if has_timed_out or _is_still_silent(context, stored):
         text = messages.agent_silent(node.name, spec, lent=context.loan_goes_on, paused=paused)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
     if beat.host_stops:
@@ -171,6 +178,43 @@ def _readiness_from_heartbeat(
     if stored_reason != reasons.AGENT_WATCHING and _may_heartbeat_be_old(context):
         return Readiness(starting, check_at)  # only a new heartbeat proves that the agent runs
     return _watching_readiness(node, spec, beat, check_at)
+
+
+def _silence_check_at(context: ReconcileContext) -> datetime | None:
+    """Return when to look at the heartbeat again; None for never. If that time has come, the agent is silent.
+
+    An agent is silent only if its cluster has answered for the whole period. A probe after its end proves that.
+    """
+    limit = context.policy.agent_silent_after
+    expiry = _heartbeat_expiry(context, limit)
+    answers = context.obs.cluster_answers
+    if limit is None or expiry is None or answers is None:
+        return expiry
+    if not _is_overdue(context):
+        return expiry - _PROBE_LEAD
+    period_ends = max(expiry, add_clamped(context.now, limit - answers.lasting))
+    if answers.last_ago is not None and answers.last_ago <= context.now - period_ends:
+        return period_ends
+    return add_clamped(max(period_ends, context.now), PROBE_INTERVAL)
+
+
+def _is_overdue(context: ReconcileContext) -> bool:
+    expiry = _heartbeat_expiry(context, context.policy.agent_silent_after)
+    return expiry is not None and expiry - context.now <= _PROBE_LEAD
+
+
+def _is_still_silent(context: ReconcileContext, stored: Condition | None) -> bool:
+    """Whether status reports a silent agent, and no heartbeat has come since. That needs no further probe."""
+    if stored is None or stored.reason != reasons.AGENT_SILENT:
+        return False
+    expiry = _heartbeat_expiry(context, context.policy.agent_silent_after)
+    return _may_heartbeat_be_old(context) or (expiry is not None and context.now >= expiry)
+
+
+def _needs_probes(context: ReconcileContext, node: NodeView, stored: Condition | None) -> bool:
+    if not _is_overdue(context) or _is_still_silent(context, stored):
+        return False
+    return keys.HEARTBEAT.value_on(node) is not None
 
 
 def _may_heartbeat_be_old(context: ReconcileContext) -> bool:

@@ -44,6 +44,7 @@ class Report:
     events: tuple[Event, ...]
     requeue_times: tuple[datetime | None, ...]
     late_at: datetime | None
+    overdue_node: str
 
 
 class _NextChanges(NamedTuple):
@@ -121,6 +122,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         status=status,
         events=_change_events(context, status, plan, condition_events) if has_changed else (),
         late_at=host_return.late_at,
+        overdue_node=agent.overdue_node,
         requeue_times=(
             host_return.late_at,
             agent.until,

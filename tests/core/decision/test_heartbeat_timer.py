@@ -6,14 +6,14 @@ from fivespot.core.names import AGENT_CONFIG_ANNOTATION, AGENT_HEARTBEAT, ON_LOA
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
 
 
-def test_age_pauses_while_the_node_cannot_be_read() -> None:
+def test_age_begins_anew_after_an_outage() -> None:
     old, new = (
         Present(NodeView(name="desk-7", uid="u", annotations={AGENT_HEARTBEAT: value})) for value in "ab"
     )
     gap, timer = Unknown("ChildClusterUnreachable"), HeartbeatTimer()
     seen = {10: old, 110: gap, 115: old, 175: gap, 975: gap, 1000: old, 1030: old, 1040: gap, 1050: new}
     ages = [timer.measure(node, at).age.total_seconds() for at, node in seen.items()]
-    assert ages == [0, 0, 100, 0, 800, 160, 190, 0, 0]
+    assert ages == [0, 0, 0, 0, 800, 0, 30, 0, 0]
 
 
 def test_repeats_count_from_the_first_beat_after_a_change() -> None:

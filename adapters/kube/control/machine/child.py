@@ -10,6 +10,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, Unauthoriz
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.authors import Authors
+from fivespot.adapters.kube.control.machine.cluster_probe import ClusterProbe
 from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.pool_config_map import PoolConfigMap
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing
@@ -34,6 +35,7 @@ class Child:
     authors: Authors
     daemon_sets: DaemonSets
     pool: PoolConfigMap
+    probe: ClusterProbe
     is_own_cluster: bool = False
     pod_deleted_at: float = -math.inf
     """When it has last accepted the deletion of a pod, by the event loop's clock."""
@@ -94,6 +96,7 @@ class Child:
     async def close(self) -> None:
         """Stop the streams and close the client."""
         await self.watches.close()
+        await self.probe.close()
         await self.pool.close()
         await self.daemon_sets.close()
         await self.authors.close()
@@ -106,6 +109,7 @@ class Child:
         once. `wait_for_writes` returns when the running writes to this cluster have ended.
         """
         await self.watches.close()
+        await self.probe.close()
         await self.pool.close()
         await wait_for_writes()
         await self.daemon_sets.close()

@@ -17,6 +17,7 @@ from fivespot.adapters.kube.client.backoff import URGENT_BACKOFF
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.child import Child, unreachable
+from fivespot.adapters.kube.control.machine.cluster_probe import ClusterProbe
 from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.pacing import Pacing
 from fivespot.adapters.kube.control.machine.pool_config_map import PoolConfigMap
@@ -140,6 +141,12 @@ class Children:
             return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, "it is not connected")
         return entry.child if entry.child is not None else entry.why
 
+    def probe(self, user: str, node: str) -> None:
+        """Probe the cluster of the machine with the key `user` by reading this Node; empty to stop that."""
+        key = self._by_user.get(user)
+        if key is not None and isinstance(child := self.get(key), Child):
+            child.probe.want(user, node)
+
     def connected(self) -> dict[Child, set[str]]:
         """Return each connection, and the keys of the machines that use it. Do not modify them."""
         return {entry.child: entry.users for entry in self._entries.values() if entry.child is not None}
@@ -191,6 +198,7 @@ class Children:
         if entry.child is not None:
             entry.child.watches.want(user, streams=())
             entry.child.daemon_sets.want(user, ())
+            entry.child.probe.want(user, node="")
         if not entry.users:
             del self._entries[key]
             if key.secret:
@@ -371,6 +379,6 @@ class Children:
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
         pool = PoolConfigMap(gateway, self._clock, self._on_pool_change)
-        return Child(
-            gateway, watches, nodes_synced, authors, daemon_sets, pool, is_own_cluster=key == OWN_CLUSTER
-        )
+        probe = ClusterProbe(gateway.unfenced, self._clock, watches)
+        is_own_cluster = key == OWN_CLUSTER
+        return Child(gateway, watches, nodes_synced, authors, daemon_sets, pool, probe, is_own_cluster)

@@ -267,6 +267,7 @@ class MachineController:
             metrics=metrics,
             check_later=self._dry_runs.add,
             record_later=self._records.add,
+            probe_cluster=self._children.probe,
             warn=self._warn,
             created=self._reports.created,
             postpones_status=self._reports.waits,
