@@ -1,13 +1,16 @@
 """Standard output and error of both commands.
 
 Control characters are escaped, so that no text from a cluster or a file can control the terminal.
+Standard error is the log of our services. It drops what it cannot write, so that a full disk or a closed pipe
+stops no work.
 """
 
 import contextlib
+import io
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, TextIO
+from typing import Any, BinaryIO, TextIO
 
 from fivespot.core.texts.phrases import escape_controls
 
@@ -39,6 +42,41 @@ class _Escaping:
         return getattr(self.stream, name)
 
 
+class _Lossy(io.RawIOBase):
+    """Writes to `file`, and reports a failed write as done.
+
+    It sits below the buffer, which would keep the failed bytes, and then change the exit status to 120.
+    """
+
+    def __init__(self, file: BinaryIO) -> None:
+        self._file = file
+
+    def write(self, data: Any) -> int:
+        try:
+            return self._file.write(data) or len(data)  # a full pipe that must not block gives None
+        except OSError:
+            return len(data)
+
+    def writable(self) -> bool:
+        return True
+
+    def isatty(self) -> bool:
+        return self._file.isatty()
+
+    def fileno(self) -> int:
+        return self._file.fileno()
+
+
+def _lossy(errors: Any) -> Any:
+    if errors is None:  # the shell has closed it
+        return open(os.devnull, "w", encoding="utf-8", errors="backslashreplace")  # noqa: PTH123
+    if errors is not sys.__stderr__:
+        return errors  # the stream of a program that calls ours
+    file = getattr(errors.buffer, "raw", errors.buffer)  # `python -u` has no buffer
+    buffer = io.BufferedWriter(_Lossy(file))
+    return io.TextIOWrapper(buffer, errors.encoding, errors.errors, line_buffering=True)
+
+
 @contextlib.contextmanager
 def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> Iterator[None]:
     """Escape the control characters in standard output and standard error during the block.
@@ -46,8 +84,9 @@ def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> 
     `before_write` runs before each write, for example to clear a spinner.
     """
     before = sys.stdout, sys.stderr
-    # A stream is None if the shell has closed it.
-    sys.stdout, sys.stderr = (stream and _Escaping(stream, before_write) for stream in before)
+    # The output is None if the shell has closed it.
+    sys.stdout = sys.stdout and _Escaping(sys.stdout, before_write)
+    sys.stderr = _Escaping(_lossy(sys.stderr), before_write)
     try:
         yield
     finally:

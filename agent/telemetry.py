@@ -7,6 +7,7 @@ from threading import Thread
 from typing import TYPE_CHECKING, TextIO
 
 from fivespot._version import VERSION
+from fivespot.adapters.streams import unescaped
 from fivespot.adapters.telemetry.health import Check, answer
 from fivespot.core.errors import FivespotError
 from fivespot.core.texts.phrases import escape_controls
@@ -21,12 +22,12 @@ class Telemetry:
 
     Args:
         as_json: whether a log line is a JSON object.
-        stream: where log lines go.
+        stream: where log lines go; standard error by default.
     """
 
-    def __init__(self, *, as_json: bool, stream: TextIO = sys.stderr) -> None:
+    def __init__(self, *, as_json: bool, stream: TextIO | None = None) -> None:
         self._as_json = as_json
-        self._stream = stream
+        self._stream = stream or unescaped(sys.stderr)
         self._problems: dict[str, str] = {}
         self.detector = ""
         self.reason = ""
