@@ -183,7 +183,7 @@ def _readiness_from_heartbeat(
 def _silence_check_at(context: ReconcileContext) -> datetime | None:
     """Return when to look at the heartbeat again; None for never. If that time has come, the agent is silent.
 
-    An agent is silent only if its cluster has answered for the whole period. A probe after its end proves that.
+    An agent is silent only if its cluster has answered for the whole period, and once after its end.
     """
     limit = context.policy.agent_silent_after
     expiry = _heartbeat_expiry(context, limit)
