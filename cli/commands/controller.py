@@ -100,7 +100,8 @@ def command() -> None:
     default=True,
     envvar="FIVESPOT_HISTORY",
     help="Keep the last windows and months of each machine in its status, for `5spot history`. "
-    "--no-history also deletes the existing records, and forgets past reclaims.",
+    "--no-history also deletes the existing records, forgets past reclaims, "
+    "and keeps the owners' programs out of Events and the log.",
 )
 @cap_option("--max-provisioning", "How many machines may join at the same time, in all clusters together.")
 @cap_option("--max-provisioning-per-cluster", "How many machines may join one cluster at the same time.")

@@ -230,6 +230,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         due_record=None if plan.groups else due_record(context, status),
         stops_pods=plan.stops_pods,
         overdue_node=reported.overdue_node,
+        log_message=reported.log_message,
     )
 
 

@@ -81,6 +81,7 @@ class Plan:
             example because something could not be read.
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
+        reports_failure: whether `message` is that of a failed step.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
         remedy_if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if no
             wait.
@@ -104,6 +105,7 @@ class Plan:
     state: Existence | None
     reason: str
     message: str
+    reports_failure: bool = False
     remedy: str = ""
     remedy_if_stalled: str = ""
     groups: tuple[Group, ...] = ()

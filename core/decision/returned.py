@@ -48,18 +48,19 @@ def _begin_hold(context: ReconcileContext, record: Reclaim) -> tuple[Reclaim, tu
     rejoin_after = context.machine.intent.rejoin_after
     duration = timedelta(seconds=rejoin_after.seconds) if rejoin_after else None
     hold = reclaims.hold(record, context.now, duration)
-    return hold, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _hold_message(context, record)),)
+    text = hold_message(context, record, names_cause=False)
+    return hold, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text),)
 
 
-def _hold_message(context: ReconcileContext, record: Reclaim) -> str:
+def hold_message(context: ReconcileContext, record: Reclaim, *, names_cause: bool) -> str:
+    """Return the message of a hold, which says how it ends."""
     meta = context.machine.metadata
     # `record` may not be written to the status yet, so the command names the time of the stored hold.
     stored = context.status.reclaim
     observed_at = stored.observed_at if stored else None
     release_command = reclaims.kubectl_release(meta.namespace, meta.name, observed_at)
-    return reclaim_held(
-        record.reason, release_command, ends=ends_of_hold(context.machine, record.reason).ends_clause
-    )
+    ends = ends_of_hold(context.machine, record.reason).ends_clause
+    return reclaim_held(record.reason, release_command, ends=ends, names_cause=names_cause)
 
 
 def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
@@ -81,7 +82,7 @@ def _why_kept_out_by_rule(context: ReconcileContext) -> tuple[str, str]:
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text
     if context.target.decider is Decider.RECLAIM and record is not None:
-        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _hold_message(context, record)
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, hold_message(context, record, names_cause=True)
     if not intent.enabled:
         return reasons.SCHEDULE_DISABLED, messages.DISABLED
     if context.target.decider is Decider.NEVER_RESOLVED:

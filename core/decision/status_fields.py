@@ -61,7 +61,8 @@ def new_reclaim(context: ReconcileContext, request: Request, node: NodeView) -> 
 def reclaim_events(context: ReconcileContext, record: Reclaim) -> tuple[Event, ...]:
     """Return the Event for a reclaim that begins, and a second one if the host is reclaimed too often."""
     window = context.policy.rapid_reclaim_window
-    begun = Event(reasons.EMERGENCY_RECLAIM, reclaim_in_progress(record.reason))
+    text = reclaim_in_progress(record.reason, names_cause=context.obs.keeps_record is not False)
+    begun = Event(reasons.EMERGENCY_RECLAIM, text)
     if not reclaims.is_rapid(record, window):
         return (begun,)
     text = reclaimed_again(int(window.total_seconds() // 60))

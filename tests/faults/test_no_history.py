@@ -1,6 +1,7 @@
-"""With `--no-history`, the status keeps of past reclaims only what a rule still needs."""
+"""With `--no-history`, the status keeps only what a rule needs, and Events and logs name no program."""
 
 import json
+import logging
 
 import pytest
 
@@ -9,6 +10,7 @@ from fivespot.core import names
 from fivespot.core.protocol.request import request_annotations
 from tests.support.faultyapi.faults import Answer
 from tests.support.site.lab import Lab, story_of_a_lab
+from tests.support.site.plain_way import PlainNodeWay
 
 pytestmark = pytest.mark.usefixtures("way")
 
@@ -54,6 +56,44 @@ async def test_history_keeps_the_program_by_default(here: Lab) -> None:
     await release(here)
     await here.rest(7200)
     assert "secret-project" in here.status()["reclaim"]["history"][0]["reason"]
+
+
+def events_with_program(here: Lab) -> set[str]:
+    events = [change.new for change in here.changes if change.resource.startswith("events") and change.new]
+    assert "EmergencyReclaim" in {event["reason"] for event in events}
+    return {event["reason"] for event in events if "secret-project" in json.dumps(event)}
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("keeps_records", [False, True])
+@story_of_a_lab
+async def test_only_one_event_names_the_program(
+    here: Lab, caplog: pytest.LogCaptureFixture, *, keeps_records: bool
+) -> None:
+    caplog.set_level(logging.DEBUG, "fivespot")
+    await lend(here, keeps_records=keeps_records)
+    here.pod("job")
+    await reclaim(here)
+    for is_on in (True, False):
+        here.edit(killSwitch=is_on)
+        await here.rest(5)
+    assert "secret-project" in here.status()["message"]
+    await release(here)
+    assert events_with_program(here) == ({"EmergencyReclaim"} if keeps_records else set())
+    assert ("secret-project" in str([vars(record) for record in caplog.records])) is keeps_records
+
+
+@pytest.mark.quick(0)
+@pytest.mark.one_way("with Cluster API, a reclaim does not wait for a list of pods", way=PlainNodeWay)
+@story_of_a_lab
+async def test_stalled_reclaim_names_no_program(here: Lab) -> None:
+    await lend(here)
+    here.child.faults.add(Answer(403, "Forbidden"), times=None, verb="list", resource="pods")
+    here.change_node(annotations=request_annotations("process-match: secret-project", here.clock.now()))
+    await here.rest(700)
+    progress = here.condition("Progressing")
+    assert (progress["reason"], "secret-project" in progress["message"]) == ("Stalled", True)
+    assert events_with_program(here) == set()
 
 
 @story_of_a_lab

@@ -21,7 +21,7 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
     request = context.stale_reclaim_request
     if request is None or (record is not None and record.stale_cleared_for == machine_uid):
         return record, ()
-    event = Event(reasons.RECLAIM_REQUEST_STALE, messages.stale_request_removed(request.reason))
+    event = Event(reasons.RECLAIM_REQUEST_STALE, messages.STALE_REQUEST_REMOVED)
     record = attrs.evolve(
         record or Reclaim(), stale_cleared_for=machine_uid, requested_at=request.requested_at
     )

@@ -26,6 +26,7 @@ from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.judge import as_wanted, is_overdue_report
 from fivespot.core.decision.status.progress import progress_condition
+from fivespot.core.decision.status.public_text import message_without_cause
 from fivespot.core.decision.want.messages import override as override_says
 from fivespot.core.decision.want.messages import provider_overdue
 from fivespot.core.decision.want.verdict import missed_change
@@ -68,7 +69,7 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
     by_type = {entry.type: entry for entry in stored}
     has_changed = False
     warnings = []
-    for of_type, compute_state, should_remove_stored, warns_of_problems in _TABLE:
+    for of_type, compute_state, should_remove_stored, warns_of_problems, event_state in _TABLE:
         state = compute_state(sources)
         old = by_type.get(of_type)
         if state is None:
@@ -81,7 +82,7 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
             has_changed = True
             has_new_message = old is None or old.message != by_type[of_type].message
             if warns_of_problems and _is_problem(state) and has_new_message:
-                warnings.append(Event(state.reason, state.message))
+                warnings.append(Event(state.reason, (event_state(sources) or state).message))
     # AsWanted comes last, because it sums up the other conditions.
     has_changed |= _set_condition(context, by_type, reasons.AS_WANTED, as_wanted(phase, by_type))
     if not has_changed:
@@ -165,7 +166,8 @@ def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
         before = condition(context.status.conditions, reasons.SCHEDULED)
     if before is None or before.reason == reasons.OVERRIDE_IGNORED:
         return ()  # there was no override, or it had no effect
-    return (Event(reasons.OVERRIDE_REMOVED, messages.override_removed(before.message, context.target.why)),)
+    why = messages.RECLAIM_DECIDES if context.target.decider is Decider.RECLAIM else context.target.why
+    return (Event(reasons.OVERRIDE_REMOVED, messages.override_removed(before.message, why)),)
 
 
 def _scheduled(sources: Sources) -> ConditionState:
@@ -255,7 +257,7 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
         return None
     if reclaims.in_progress(machine.status.reclaim) or reclaims.held(machine.status.reclaim):
         return None
-    text = messages.request_ignored(request.requested_at, request.reason)
+    text = messages.request_ignored(request.requested_at)
     return ConditionState("False", reasons.RECLAIM_NOT_ENABLED, text)
 
 
@@ -289,6 +291,11 @@ def _override_valid(sources: Sources) -> ConditionState | None:
     return ConditionState("True", reasons.RESOLVED, override_says(str(override), ended=False))
 
 
+def _progress_without_cause(sources: Sources) -> ConditionState | None:
+    text = message_without_cause(sources.context, sources.plan)
+    return progress_condition(sources.context, attrs.evolve(sources.plan, message=text)) if text else None
+
+
 def _node_is_read(sources: Sources) -> bool:
     """Whether a condition about the Node may be removed."""
     return sources.plan.nothing_exists or isinstance(sources.context.node, Present)
@@ -305,12 +312,14 @@ class _Row(NamedTuple):
     Attributes:
         is_removed: whether the stored condition is removed while `state` is None. Otherwise it stays.
         warns: whether each new message of a problem causes an Event.
+        event_state: the condition as its Event words it; None if there is no difference.
     """
 
     type: str
     state: Callable[[Sources], ConditionState | None]
     is_removed: Callable[[Sources], bool] = lambda _: True
     warns: bool = False
+    event_state: Callable[[Sources], ConditionState | None] = lambda _: None
 
 
 _ALWAYS_WARN: Final = frozenset(
@@ -364,5 +373,10 @@ _TABLE: Final = (
         is_removed=_node_is_read,
         warns=True,
     ),
-    _Row(reasons.PROGRESSING, lambda sources: progress_condition(sources.context, sources.plan), warns=True),
+    _Row(
+        reasons.PROGRESSING,
+        lambda sources: progress_condition(sources.context, sources.plan),
+        warns=True,
+        event_state=_progress_without_cause,
+    ),
 )

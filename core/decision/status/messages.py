@@ -10,9 +10,16 @@ from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.instant import format_instant
 
 
-def request_ignored(requested_at: str | None, reason: str) -> str:
+def request_ignored(requested_at: str | None) -> str:
     remedy = "to honour requests, set spec.killIfCommands or spec.reclaim"
-    return f"ignored a reclaim request of {requested_at or 'an unknown time'}: {reason}; {remedy}"
+    return f"ignored a reclaim request of {requested_at or 'an unknown time'}; {remedy}"
+
+
+RECLAIM_DECIDES: Final = "a reclaim keeps the machine out"
+
+
+def see_status(meaning: str) -> str:
+    return f"{meaning}; status.message says more"
 
 
 def join_retried(state: str | None) -> str:

@@ -25,6 +25,7 @@ from fivespot.core.decision.reclaim.forgetting import kept_reclaim
 from fivespot.core.decision.record.keeping import next_record
 from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
+from fivespot.core.decision.status.public_text import message_without_cause
 from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.target import offer_of
@@ -45,6 +46,7 @@ class Report:
     requeue_times: tuple[datetime | None, ...]
     late_at: datetime | None
     overdue_node: str
+    log_message: str
 
 
 class _NextChanges(NamedTuple):
@@ -123,6 +125,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         events=_change_events(context, status, plan, condition_events) if has_changed else (),
         late_at=host_return.late_at,
         overdue_node=agent.overdue_node,
+        log_message=_log_message(context, plan, status),
         requeue_times=(
             host_return.late_at,
             agent.until,
@@ -134,6 +137,11 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
             verdicts.stale_until(context.verdict, context.now),
         ),
     )
+
+
+def _log_message(context: ReconcileContext, plan: Plan, status: ScheduledMachineStatus) -> str:
+    hides_cause = context.obs.keeps_record is False
+    return (message_without_cause(context, plan) if hides_cause else None) or status.message or ""
 
 
 def _last_size(context: ReconcileContext, status: ScheduledMachineStatus) -> HostSize | None:
@@ -179,11 +187,12 @@ def _overlay_failure(context: ReconcileContext, plan: Plan) -> tuple[Plan, datet
     error_at = add_clamped(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
+    failed = attrs.evolve(plan, reason=reason, message=message, reports_failure=True)
     if failure.reason in _PERMANENT_FAILURES or context.now >= error_at:
-        return attrs.evolve(plan, state=Existence.FAILING, reason=reason, message=message), None
+        return attrs.evolve(failed, state=Existence.FAILING), None
     # Before `error_at`, only a name conflict shows in the reason and the message.
     if failure.reason == reasons.NAME_CONFLICT:
-        return attrs.evolve(plan, reason=reason, message=message), error_at
+        return failed, error_at
     return plan, error_at
 
 
@@ -309,4 +318,5 @@ def _change_events(
     has_same_reason = old_ready is not None and old_ready.reason == new_ready.reason
     if has_same_reason and status.phase == context.status.phase:
         return events
-    return (*events, Event(new_ready.reason, f"{status.phase}: {new_ready.message}"))
+    text = message_without_cause(context, plan) or new_ready.message
+    return (*events, Event(new_ready.reason, f"{status.phase}: {text}"))

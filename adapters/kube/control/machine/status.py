@@ -131,7 +131,7 @@ class KubeStatusWriter:
         if before != after:
             fields = {"machine": meta.key, "phase": after, "decided_by": decision.status.decided_by}
             change = f"{before} -> {after}" if before else f"first phase {after}"
-            _LOG.info("%s: %s", change, decision.status.message, extra=fields)
+            _LOG.info("%s: %s", change, decision.log_message, extra=fields)
 
 
 def _log_provider_trouble(view: MachineView, decision: Decision) -> None:
