@@ -70,7 +70,8 @@ class _Lossy(io.RawIOBase):
 def _lossy(errors: Any) -> Any:
     if errors is None:  # the shell has closed it
         return open(os.devnull, "w", encoding="utf-8", errors="backslashreplace")  # noqa: PTH123
-    if errors is not sys.__stderr__:
+    is_ours = errors is sys.__stderr__
+    if not is_ours:
         return errors  # the stream of a program that calls ours
     file = getattr(errors.buffer, "raw", errors.buffer)  # `python -u` has no buffer
     buffer = io.BufferedWriter(_Lossy(file))
