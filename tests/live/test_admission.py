@@ -295,8 +295,8 @@ def test_machine_needs_the_permission_to_create_its_objects(plane: ControlPlane)
     tenant, lender, owner, admin = (plane.kubeconfig("ann", list(rules)[:count]) for count in (1, 2, 3, 4))
     body = json.dumps(builders.scheduled_machine("rented", kubeconfigSecretRef={"name": "own"}))
     for user, needs in (
-        (tenant, "create for k0sworkerconfigs.bootstrap.cluster.x-k8s.io and remotemachines.infrastructure"),
-        (lender, "create for machines.cluster.x-k8s.io"),
+        (tenant, "embed or create for k0sworkerconfigs.bootstrap.cluster.x-k8s.io"),
+        (lender, "embed or create for machines.cluster.x-k8s.io"),
         (owner, "get for Secret own"),
     ):
         with pytest.raises(KubectlFailed, match=re.escape(f"ann needs the verb {needs}")):
@@ -304,10 +304,10 @@ def test_machine_needs_the_permission_to_create_its_objects(plane: ControlPlane)
     plane.kubectl("create", "-f", "-", input=body, kubeconfig=admin)
     for user, patch, needs in (
         (tenant, {"killSwitch": True}, ""),
-        (tenant, {"infrastructureSpec": {"spec": {"address": "192.0.2.9"}}}, "create for k0s"),
-        (lender, {"clusterName": "other"}, "create for machines"),
-        (lender, {"machineTemplate": {"labels": {"a": "b"}}}, "create for machines"),
-        (lender, {"kubeconfigSecretRef": None}, "create for machines"),
+        (tenant, {"infrastructureSpec": {"spec": {"address": "192.0.2.9"}}}, "embed or create for k0s"),
+        (lender, {"clusterName": "other"}, "embed or create for machines"),
+        (lender, {"machineTemplate": {"labels": {"a": "b"}}}, "embed or create for machines"),
+        (lender, {"kubeconfigSecretRef": None}, "embed or create for machines"),
         (owner, {"kubeconfigSecretRef": {"name": "other"}}, "get for Secret other"),
         (owner, {"clusterName": "other"}, ""),
     ):

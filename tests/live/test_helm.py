@@ -16,6 +16,7 @@ from tests.docs.sections import bash, blocks, command, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, World, machine
+from tests.live.team import assert_team_lends_only_in
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
@@ -110,6 +111,7 @@ def test_machines_outlive_upgrade_and_uninstall(
             seconds=60,
             what="the controller reads the Secret of the values",
         )
+        assert_team_lends_only_in(world, FLOOR)
         before = identities(world)
 
         assert not stores_priority(world)

@@ -1,6 +1,6 @@
 """Each command under each role, as docs/roles.md binds them and as its table promises.
 
-The tests share one cluster. The last two remove its machines and its roles.
+The tests share one cluster. The last three end its outage, and remove its machines and its roles.
 """
 
 import asyncio
@@ -26,6 +26,7 @@ from tests.docs.sections import bash, commands, environment_with
 from tests.live import product
 from tests.live.own_node import host_agent
 from tests.live.product import World
+from tests.live.team import assert_team_lends_only_in
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -279,6 +280,14 @@ def test_no_role_has_a_right_of_an_administrator(world: World) -> None:
     elsewhere = ("5spot.finos.org", "cluster.x-k8s.io", "selfsubject")
     built_in = {name: each for name, each in verbs.items() if not any(part in name for part in elsewhere)}
     assert built_in == {"configmaps": "get", "nodes": "list", "leases.coordination.k8s.io": "get list"}
+
+
+def test_team_reaches_no_other_namespace(world: World) -> None:
+    world.controller.start()
+    world.provider.start()
+    assert_team_lends_only_in(world, NAMESPACE)
+    world.controller.stop()
+    world.provider.stop()
 
 
 @pytest.mark.ci(0)

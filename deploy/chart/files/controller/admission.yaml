@@ -39,6 +39,7 @@ spec:
   validationActions: [Deny]
 ---
 # The controller creates a machine's three objects, and reads its kubeconfig, with its own permissions. A user who specifies them needs these, too.
+# For the objects, the verb embed suffices. Only this policy reads it, so such a user gets only the objects that the controller accepts.
 # A machine with spec.node has no such objects. The consent label of its Node decides which namespace may lend it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -78,21 +79,36 @@ spec:
       variables.embedded.map(found, [found.apiVersion.split('/')[0], found.kind.lowerAscii()]).map(found, [found[0],
         found[1].matches('[^aeiou]y$') ? found[1].substring(0, size(found[1]) - 1) + 'ies'
           : found[1].matches('(s|x|ch|sh)$') ? found[1] + 'es' : found[1] + 's'])
+  - name: bootstrap
+    expression: variables.resources[0]
+  - name: infrastructure
+    expression: variables.resources[size(variables.resources) - 1]
+  # The controller does not check a template, and a MachineDeployment could make objects from it.
+  - name: verbs
+    expression: >-
+      variables.resources.exists(found, found[1].endsWith('templates')) ? ['create'] : ['embed', 'create']
+  # The cost limit of one expression allows only two checks, so each object has its own.
   validations:
   - expression: >-
-      variables.resources.all(found,
-        authorizer.group(found[0]).resource(found[1]).namespace(request.namespace).check('create').allowed())
+      !has(object.spec.bootstrapSpec) || variables.verbs.exists(verb,
+        authorizer.group(variables.bootstrap[0]).resource(variables.bootstrap[1]).namespace(request.namespace).check(verb).allowed())
     reason: Forbidden
     messageExpression: >-
-      request.userInfo.username + ' needs the verb create for ' + variables.resources.map(found, found[1] + '.' + found[0]).join(' and ')
-        + ' in namespace ' + request.namespace + ', because this machine consists of them'
-  # The cost limit of one expression allows only two checks.
+      request.userInfo.username + ' needs the verb ' + variables.verbs.join(' or ') + ' for ' + variables.bootstrap[1] + '.' + variables.bootstrap[0]
+        + ' in namespace ' + request.namespace + ', because spec.bootstrapSpec has this kind'
   - expression: >-
-      has(object.spec.node)
-        || authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check('create').allowed()
+      !has(object.spec.infrastructureSpec) || variables.verbs.exists(verb,
+        authorizer.group(variables.infrastructure[0]).resource(variables.infrastructure[1]).namespace(request.namespace).check(verb).allowed())
     reason: Forbidden
     messageExpression: >-
-      request.userInfo.username + ' needs the verb create for machines.cluster.x-k8s.io in namespace ' + request.namespace
+      request.userInfo.username + ' needs the verb ' + variables.verbs.join(' or ') + ' for ' + variables.infrastructure[1] + '.' + variables.infrastructure[0]
+        + ' in namespace ' + request.namespace + ', because spec.infrastructureSpec has this kind'
+  - expression: >-
+      has(object.spec.node) || ['embed', 'create'].exists(verb,
+        authorizer.group('cluster.x-k8s.io').resource('machines').namespace(request.namespace).check(verb).allowed())
+    reason: Forbidden
+    messageExpression: >-
+      request.userInfo.username + ' needs the verb embed or create for machines.cluster.x-k8s.io in namespace ' + request.namespace
         + ', because this machine joins a Cluster'
   - expression: >-
       !has(object.spec.kubeconfigSecretRef)

@@ -78,12 +78,13 @@ rules:
   resources: [configmaps]
   resourceNames: [5spot-pool]
   verbs: [get]
-# The policy 5spot-embedded-objects asks the author of a machine of Cluster API for these two.
+# The policy 5spot-embedded-objects asks the author of a machine of Cluster API for the verb embed.
+# Not create: the provisionJob of a RemoteMachine runs in any namespace, and only the controller refuses it.
 - apiGroups: [cluster.x-k8s.io]
   resources: [machines]
-  verbs: [create]
+  verbs: [embed]
 # Not k0smotron.io: its kinds can name the clusters and Secrets of other namespaces.
 # `5spot uninstall` reads these objects to check the reset of a host.
 - apiGroups: [bootstrap.cluster.x-k8s.io, infrastructure.cluster.x-k8s.io]
   resources: ["*"]
-  verbs: [get, create]
+  verbs: [get, embed]
