@@ -202,6 +202,9 @@ STATUS_OUTDATED: Final = _reason("StatusOutdated", _WARNING,
     "if this lasts, read the controller's log")
 OVERRIDE_IGNORED: Final = _reason("OverrideIgnored", _WARNING,
     "the annotation `5spot.finos.org/override` has an invalid value", "set it again with `5spot override`")
+OVERRIDE_MISTYPED: Final = _reason("OverrideMistyped", _WARNING,
+    "the override is invalid, but begins with `off`, so the host stays out",
+    "set it again with `5spot override`")
 DRY_RUN_UNANSWERED: Final = _reason("DryRunUnanswered", _WARNING,
     "the dry run got no answer; it blocks nothing, and is repeated",
     "do the webhooks of Cluster API and its providers run?")

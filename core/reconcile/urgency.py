@@ -12,8 +12,9 @@ from fivespot.core.decision.observation import CapiMachineView, MachineView, Nod
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
-from fivespot.core.decision.want.override import Override, override_of
+from fivespot.core.decision.want.override import Override, is_mistyped_off, override_of
 from fivespot.core.decision.ways import way_of
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import EXCLUDE_NODE_DRAINING
 
 
@@ -74,6 +75,7 @@ def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> b
     return (
         not machine.intent.enabled
         or (isinstance(override, Override) and not override.active)
+        or (isinstance(override, InvalidSpec) and is_mistyped_off(override))
         or (provider is not None and (provider.status or {}).get("active") is False)
     )
 

@@ -66,6 +66,12 @@ def test_malformed_override_is_a_warning(tmp_path: Path) -> None:
     assert """'on till six': the override is ignored; write "on", "off", or either with an end""" in line
 
 
+def test_mistyped_off_is_a_warning(tmp_path: Path) -> None:
+    machine = builders.scheduled_machine()
+    machine["metadata"]["annotations"] = {"5spot.finos.org/override": "off till six"}
+    assert "OverrideMistyped" in run("lint", written(tmp_path, machine, builders.time_based())).codes()
+
+
 def test_query_that_may_return_zero_is_a_warning(tmp_path: Path) -> None:
     machine = builders.scheduled_machine(
         "desk-1", schedule=builders.reference("idle", kind="PrometheusSpotSchedule")

@@ -28,6 +28,7 @@ from fivespot.core.decision.status.judge import as_wanted, is_overdue_report
 from fivespot.core.decision.status.progress import progress_condition
 from fivespot.core.decision.want.messages import override as override_says
 from fivespot.core.decision.want.messages import provider_overdue
+from fivespot.core.decision.want.override import is_mistyped_off, reason_of_invalid
 from fivespot.core.decision.want.verdict import missed_change
 from fivespot.core.errors import InvalidSpec
 
@@ -172,7 +173,7 @@ def _scheduled(sources: Sources) -> ConditionState:
     target = sources.context.target
     override = sources.context.facts.override
     text = sources.plan.scheduled or target.why
-    if isinstance(override, InvalidSpec):
+    if isinstance(override, InvalidSpec) and not is_mistyped_off(override):
         text = f"{text}; {override}"
     if target.up:
         return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
@@ -283,7 +284,7 @@ def _override_valid(sources: Sources) -> ConditionState | None:
     # notice when the override is removed.
     override = sources.context.facts.override
     if isinstance(override, InvalidSpec):
-        return ConditionState("False", reasons.OVERRIDE_IGNORED, str(override))
+        return ConditionState("False", reason_of_invalid(override), str(override))
     if override is None or not override.applies(sources.context.now):
         return None
     return ConditionState("True", reasons.RESOLVED, override_says(str(override), ended=False))

@@ -1,6 +1,7 @@
 """The override: an annotation that keeps a machine in (`on`) or out (`off`), whatever its provider says.
 
 It may have an end: `on until 2026-03-02T18:00:00Z`. `target.py` lists what has precedence over it.
+An invalid value is ignored, unless it begins with `off`: its author wants the host out, for an unknown time.
 """
 
 from collections.abc import Mapping
@@ -9,6 +10,7 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import OVERRIDE
@@ -40,7 +42,7 @@ class Override:
 
 
 def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None:
-    """Return the override in a machine's annotations, or why its value is ignored; None without one."""
+    """Return the override in a machine's annotations, or why its value is invalid; None without one."""
     text = annotations.get(OVERRIDE)
     if text is None:
         return None
@@ -48,14 +50,33 @@ def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None
     try:
         return Override(active=_STATES[state], until=parse_instant(end) if has_end else None)
     except KeyError, ValueError:
+        if _begins_with_off(text):
+            remedy = 'it counts as "off"; for an end, write it as in "off until 2026-03-02T18:00:00Z"'
+            return InvalidSpec(FIELD, text, remedy)
         # Without quotes, YAML reads `on` and `off` as booleans.
         remedy = 'write "on", "off", or either with an end: "on until 2026-03-02T18:00:00Z"'
         return InvalidSpec(FIELD, text, remedy)
 
 
+def _begins_with_off(text: str) -> bool:
+    return text.lstrip(" \t\n\"'").lower().startswith("off")
+
+
+def is_mistyped_off(invalid: InvalidSpec) -> bool:
+    """Whether an invalid override counts as an `off` without an end."""
+    return _begins_with_off(invalid.value)
+
+
+def reason_of_invalid(invalid: InvalidSpec) -> str:
+    """Return the reason under which the status and `lint` report an invalid override."""
+    return reasons.OVERRIDE_MISTYPED if is_mistyped_off(invalid) else reasons.OVERRIDE_IGNORED
+
+
 def in_force(override: Override | InvalidSpec | None, now: datetime) -> Override | None:
-    """Return the override if it is valid and has not ended; else None."""
-    return override if isinstance(override, Override) and override.applies(now) else None
+    """Return the override that applies now; None if it is ignored or has ended."""
+    if isinstance(override, InvalidSpec):
+        return Override(active=False) if is_mistyped_off(override) else None
+    return override if override is not None and override.applies(now) else None
 
 
 def offer_changes_at(status: ScheduledMachineStatus, override_on: Override | None) -> datetime | None:

@@ -34,7 +34,7 @@ class Facts:
 
     Attributes:
         requested: a request that starts a reclaim now.
-        override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
+        override: the annotation's override, even if it has ended. An InvalidSpec says why it is invalid.
         owner_need: why the owner has the host.
         lost_consent: the message for a plain Node that has withdrawn its consent during the loan; else empty.
     """

@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KINDS, SCHEDULED_MACHINE
 from fivespot.core.api.providers import OnEmpty
 from fivespot.core.decision.want.messages import FAIL_SAFE
-from fivespot.core.decision.want.override import FIELD, override_of
+from fivespot.core.decision.want.override import FIELD, is_mistyped_off, override_of, reason_of_invalid
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Fleet, Machine, about, require_fleet
 from fivespot.core.library.linting.composites import composite_pitfalls
@@ -160,8 +160,8 @@ def _lint_machine(machine: Machine) -> Iterator[Remark]:
         yield from program_remarks(spec.kill_if_commands or ())
     override = override_of(machine.view.metadata.annotations)
     if isinstance(override, InvalidSpec):
-        text = "the override is ignored"
-        yield warning.on_field("OverrideIgnored", override.field, override.value, text, override.remedy)
+        text = "the override is invalid" if is_mistyped_off(override) else "the override is ignored"
+        yield warning.on_field(reason_of_invalid(override), FIELD, override.value, text, override.remedy)
     elif override is not None:
         text = "during this override, the answer of the provider is ignored"
         yield note.on_field("Overridden", FIELD, str(override), text)

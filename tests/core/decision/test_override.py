@@ -53,7 +53,7 @@ def test_override_is_read_and_written(text: str, override: Override) -> None:
 
 @pytest.mark.parametrize(
     "text", ["", "On", "true", "on until", "on until ", "on until 18:00",
-        "on until 2026-03-02T18:00:00", "until 2h"]
+        "on until 2026-03-02T18:00:00", "until 2h", "not off"]
 )  # fmt: skip
 def test_malformed_override_is_ignored_and_reported(text: str) -> None:
     assert isinstance(override_of({OVERRIDE: text}), InvalidSpec)
@@ -68,8 +68,25 @@ def test_malformed_override_is_ignored_and_reported(text: str) -> None:
     )
 
 
+@pytest.mark.parametrize("text", ["off until 2026-03-12", "off until 2020-01-01", "Off", " off", '"off"'])
+def test_mistyped_off_keeps_the_host_out_and_is_reported(text: str) -> None:
+    obs, first = follow(overridden(up(), text))
+    status = obs.machine.status
+    assert (status.decided_by, status.next_transition) == ("Override", None)
+    assert status.shutdown is not None
+    assert status.shutdown.manner.value == "Graceful"
+    assert condition(status, "OverrideValid").status == "False"
+    assert warnings(first) == ["OverrideMistyped"]
+    assert kinds(look(overridden(down(provider=provider()), text))) == []
+
+
+def test_removal_of_a_mistyped_off_is_reported() -> None:
+    obs = at_rest(overridden(down(), "off until monday"))
+    assert warnings(look(with_meta(obs, annotations={}))) == ["OverrideRemoved"]
+
+
 def test_malformed_override_causes_one_warning() -> None:
-    obs, first = follow(overridden(up(), "off until 08:00"))
+    obs, first = follow(overridden(up(), "on until 08:00"))
     later = look(attrs.evolve(obs, provider=GONE))
     assert [event.reason for event in (*first.events, *later.events)] == [
         "OverrideIgnored",

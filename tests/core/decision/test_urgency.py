@@ -68,11 +68,12 @@ def test_new_machine_that_only_lacks_its_report_waits_for_the_others_unless_it_i
 
 def test_removal_is_preferred_as_soon_as_it_is_due() -> None:
     machine, closed = _machine(), ProviderView(status={"active": False})
-    off = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations={OVERRIDE: "off"}))
     assert urgency_of(machine, provider=closed) is Urgency.CHANGE
     assert urgency_of(machine, provider=closed, created=True) is Urgency.REMOVAL
     assert urgency_of(_machine(enabled=False), created=True) is Urgency.REMOVAL
-    assert urgency_of(off, created=True) is Urgency.REMOVAL
+    for text in ("off", "off until monday"):
+        off = attrs.evolve(machine, metadata=attrs.evolve(machine.metadata, annotations={OVERRIDE: text}))
+        assert urgency_of(off, created=True) is Urgency.REMOVAL
 
 
 def test_reclaim_request_is_urgent_if_the_machine_exists() -> None:
