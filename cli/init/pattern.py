@@ -88,7 +88,7 @@ def _file_pattern(options: InitOptions, path: str) -> FleetPattern:
 
 def _with_settings(machine: Manifest, options: InitOptions) -> Manifest:
     if options.k0s_version is not None:
-        machine = with_value(machine, "spec.bootstrapSpec.spec.version", options.k0s_version)
+        machine = with_value(machine, "spec.version", options.k0s_version)
     if options.namespace is not None:
         machine = with_value(machine, "metadata.namespace", options.namespace)
     if options.taint is not None:

@@ -57,11 +57,11 @@ spec:
     kind: CapitalMarketsSchedule
     name: new-york
   clusterName: risk
+  version: v1.37.2+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
-      version: v1.37.2+k0s.0
       args: ["--taints=node.5spot.finos.org/lent=true:NoSchedule"]
   infrastructureSpec:
     apiVersion: infrastructure.cluster.x-k8s.io/v1beta2

@@ -141,6 +141,14 @@ def test_only_a_missing_k0s_version_gets_a_step(tmp_path):
         assert (done.status, "SetK0sVersion" in codes(done)) == (0, False)
 
 
+def test_k0s_version_is_that_of_the_machine(tmp_path):
+    done = init(tmp_path, PLAIN, "--k0s-version=v1.37.2+k0s.0")
+    assert_passes_lint(tmp_path, done)
+    *_, machine = yaml.safe_load_all(done.out)
+    assert machine["spec"]["version"] == "v1.37.2+k0s.0"
+    assert "version" not in machine["spec"]["bootstrapSpec"]["spec"]
+
+
 def test_taint_is_the_only_change_of_its_option(tmp_path):
     plain, tainted = init(tmp_path, PLAIN), init(tmp_path, PLAIN, "--taint")
     assert_passes_lint(tmp_path, tainted)

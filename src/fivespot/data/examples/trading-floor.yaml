@@ -31,11 +31,11 @@ spec:
     kind: TimeBasedSpotSchedule
     name: out-of-hours
   clusterName: floor-2
+  version: v1.37.2+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
-      version: v1.37.2+k0s.0
       args:
         # The second taint keeps pods away until the node agent watches.
         - --taints=node.5spot.finos.org/lent=true:NoSchedule,5spot.finos.org/agent-not-ready:NoSchedule
@@ -70,11 +70,11 @@ spec:
     name: out-of-hours
   clusterName: floor-2
   gracefulShutdownTimeout: 10m
+  version: v1.37.2+k0s.0
   bootstrapSpec:
     apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
     kind: K0sWorkerConfig
     spec:
-      version: v1.37.2+k0s.0
       args:
         - --taints=node.5spot.finos.org/lent=true:NoSchedule
         - --kubelet-extra-args=--system-reserved=memory=8Gi,ephemeral-storage=50Gi  # for the owner
