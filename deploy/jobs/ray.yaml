@@ -125,12 +125,15 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
           - {labelSelector: {matchLabels: {job-name: ray}}, topologyKey: kubernetes.io/os}
       automountServiceAccountToken: false
-      securityContext: {runAsUser: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      # The image's user 1000 is also a workstation's first user, who could read the token. The group reads Python in /home/ray.
+      securityContext: {runAsUser: 65534, runAsGroup: 100, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       containers:
       - name: main
         image: docker.io/rayproject/ray:2.61.0
+        workingDir: /tmp
         args: [ray, start, --block, "--address=ray:6379", --node-ip-address=$(POD_IP), --num-cpus=1, --disable-usage-stats]
         env:
+        - {name: HOME, value: /tmp}
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         - {name: RAY_AUTH_MODE, value: token}
         - {name: RAY_AUTH_TOKEN, valueFrom: {secretKeyRef: {name: ray, key: token}}}

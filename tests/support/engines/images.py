@@ -35,7 +35,13 @@ def pack(engine: str, programs: EnginePrograms, folder: Path) -> Path:
     if engine == "dask":
         config |= {"Entrypoint": ["tini", "-g", "--"]}
     elif engine == "ray":
-        config |= {"User": "1000", "WorkingDir": "/home/ray"}
+        # Ubuntu's useradd gives a home this mode, and the image has its Python there.
+        home = root / "home/ray"
+        home.chmod(0o750)
+        shutil.chown(home, 1000, 100)
+        (home / "anaconda3").symlink_to(environment)
+        variables = ["PATH=/home/ray/anaconda3/bin:/usr/bin", "HOME=/home/ray"]
+        config |= {"User": "1000", "WorkingDir": "/home/ray", "Env": variables}
     else:
         (package,) = environment.glob("lib/*/site-packages/pyspark")
         for name in ("bin", "jars", "python"):
