@@ -1,9 +1,11 @@
 """Reads how much processor time control groups have used, with cgroup v1 or v2."""
 
+import os
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from fivespot.core.agent.resources.weights import PODS_GROUPS
 from fivespot.core.errors import FivespotError
 
 MOUNT: Final = Path("/sys/fs/cgroup")
@@ -19,7 +21,7 @@ _COUNTERS: Final = (
 def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
     """Return the processor time in seconds of each control group that matches `patterns`.
 
-    The groups of pods are left out, and so are groups inside another matching group.
+    Left out are the groups of pods, a group that has their top group, and groups inside another match.
 
     `patterns` has paths from the top of the hierarchy, with commas between them. `*` is a wildcard.
 
@@ -78,7 +80,12 @@ def _read_counters(
 def _matching_groups(top: Path, pattern: str) -> list[Path]:
     """Return paths relative to `top`. Paths with `..` are left out, because they could lead out of it."""
     try:
-        groups = [path.relative_to(top) for path in top.glob(pattern)]
+        groups = [path.relative_to(top) for path in top.glob(pattern) if _is_group_without_pods(path)]
     except (OSError, ValueError, LookupError):
         return []
     return [path for path in groups if not any(part.startswith(("kubepods", "..")) for part in path.parts)]
+
+
+def _is_group_without_pods(path: Path) -> bool:
+    # A Node may itself be a container, whose counter includes its pods and its kubelet.
+    return os.path.isdir(path) and not any(os.path.isdir(path / name) for name in PODS_GROUPS)

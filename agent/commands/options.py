@@ -18,8 +18,10 @@ from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH
 from fivespot.core.agent.config.node_list import FLAG, SOURCE
 from fivespot.core.agent.node import HostIdentity
-from fivespot.core.agent.resources.weights import OWNER_GROUP
+from fivespot.core.agent.owner.load import LOAD_GROUPS
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
+
+_LOAD_GROUPS = ",".join(LOAD_GROUPS)
 
 proc_root_option = setting(
     "--proc-root",
@@ -43,7 +45,7 @@ class Options:
     detector: Choice = attrs.field(converter=Choice)
     poll: bool
     proc_root: str
-    load_cgroups: str = OWNER_GROUP
+    load_cgroups: str = _LOAD_GROUPS
 
     @property
     def detector_choice(self) -> Choice:
@@ -143,7 +145,7 @@ _OPTIONS = (
     setting(
         "--load-cgroups",
         envvar="FIVESPOT_LOAD_CGROUPS",
-        default=OWNER_GROUP,
+        default=_LOAD_GROUPS,
         metavar="GROUPS",
         help="Control groups whose load counts for reclaim.onLoad, separated by commas; * is a wildcard.",
     ),

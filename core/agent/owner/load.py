@@ -1,7 +1,7 @@
 """`spec.reclaim.onLoad` on the host: the owner is there while the owner's control groups are busy.
 
 The load is measured in these groups, and not as the host's load minus that of the pods. That difference would
-count the kubelet, and a borrower's Docker, as the owner.
+count the kubelet, and each pull of an image, as the owner.
 """
 
 from collections.abc import Mapping
@@ -10,9 +10,20 @@ from typing import Final, NamedTuple
 import attrs
 
 from fivespot.core.agent.owner.presence import PresenceSign
+from fivespot.core.agent.resources.weights import OWNER_GROUP
 from fivespot.core.protocol import features
 from fivespot.core.protocol.request import reason_of_trigger
 
+LOAD_GROUPS: Final = (
+    OWNER_GROUP,  # logins, with their rootless containers
+    "system.slice/docker-*.scope",  # Docker with the cgroup driver systemd
+    "docker/*",  # with cgroupfs; Docker in a privileged pod has the same groups
+    "machine.slice/libpod-*.scope",  # Podman as root
+    "system.slice/*slurmstepd.scope",  # Slurm with cgroup v2
+    "slurm",  # with v1
+    "slurm_*",  # with v1, if built for several daemons on a host
+)
+"""The control groups in which people compute, as patterns."""
 WINDOW: Final = 30
 """Seconds over which the load is averaged."""
 BUSY: Final = reason_of_trigger(features.LOAD, "busy")
