@@ -86,8 +86,10 @@ def test_upgrades_keep_or_name_each_protection(pip: Installer, agent_file: Path)
     shell(host, f"echo 'programs = [\"blender\"]' >{COPY_PATH}")
     warnings = pip("install", "--program=steam", "--program=skip: emacs").stderr
     assert "Note: 'skip: emacs' may never match" in warnings
-    for loss in ("precedence over pods", "no longer follows", "looks for blender", "--node-name=desk-7"):
+    for loss in ("no longer follows", "looks for blender"):
         assert loss in warnings
+    assert "desk-7" in host.run("cat", AGENT_UNIT_PATH)
+    assert host.run("cat", OWNER_FIRST_UNIT) in unit
     pip.is_armed("steam")
 
 

@@ -124,8 +124,8 @@ def install_command(
     A second service gives the owner's processes precedence over pods. If that one does not start, this warns
     and keeps the agent.
 
-    To update or repair it, run the command again. Without --program, --on-unlock and --config, it keeps
-    the installed settings. With one of them, it replaces all settings, and names those that it removes.
+    To update or repair it, run the command again. It keeps each installed setting that you do not give;
+    `uninstall` removes them. --program, --on-unlock and --config replace the whole list, with its triggers.
 
     If it fails, nothing changes, with one exception: a first installation with --host-root on a host without
     Python exits with 1 and leaves its files. That service starts when the host gets a Python.

@@ -82,6 +82,11 @@ class Given:
     options: Mapping[str, str] = attrs.field(factory=dict)
     proxy: bytes = b""
 
+    @property
+    def is_from_pod(self) -> bool:
+        """Whether the DaemonSet's pod runs `install`."""
+        return _OF_THE_POD in self.options
+
 
 def installed(
     unit: str, *, file: bytes | None, last_list: bytes = b"", owner_first_unit: str = "", proxy: bytes = b""
@@ -110,8 +115,8 @@ def installed(
 def next_installation(old: Installation | None, given: Given, file: bytes | None) -> Installation:
     """Return the settings after `install`. `file` is the host's present `reclaim.toml`, if it has one.
 
-    `given` has the arguments of `install`. If they include a program list (`given.text`), no setting of `old`
-    is kept. Otherwise only the given settings change.
+    `given` has the arguments of `install`, and only these settings change. The DaemonSet's pod gives all of
+    its settings with its list, so it keeps none of `old`.
 
     Raises:
         FivespotError: the list of --program or --on-unlock would replace a file that a person has written.
@@ -119,8 +124,8 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     was_installed_by_pod = old is not None and old.is_installed_by_pod
     if given.is_generated and file and not is_installed_file(file):
         raise _edited_file_error(was_installed_by_pod=was_installed_by_pod)
-    no_settings = Installation(text=None)
-    kept = old if old is not None and given.text is None else no_settings
+    replaces_all = given.is_from_pod and given.text is not None
+    kept = Installation(text=None) if old is None or replaces_all else old
     # The pod's choice is a copy of the machine's, so it must not outlast the pod as an override.
     kept_owner_first = None if was_installed_by_pod else kept.owner_first
     return Installation(
@@ -146,8 +151,7 @@ def _next_program_list(given: Given, host_file: bytes | None, *, was_installed_b
     if given.text is not None:
         return given.text
     found_file = host_file if given.default_text is None else given.default_text
-    is_run_by_pod = _OF_THE_POD in given.options  # only the DaemonSet's pod passes this option
-    if was_installed_by_pod and not is_run_by_pod and found_file == host_file:
+    if was_installed_by_pod and not given.is_from_pod and found_file == host_file:
         # The file is the pod's copy of the machine's list, and the pod will no longer update it.
         return None
     return found_file
@@ -199,8 +203,6 @@ def lost_setting_texts(old: Installation, new: Installation) -> Iterator[str]:
     dropped = {name: value for name, value in old.options.items() if name not in new.options}
     if dropped:
         yield f"the service no longer has {' '.join(option_words(dropped))}"
-    if old.proxy and not new.proxy:
-        yield "the service no longer has the proxy variables of the DaemonSet"
 
 
 def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:

@@ -38,7 +38,6 @@ def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
         "the group fivespot": {"text": LIST + b'request_group = "staff"'},
         "which named steam, idea, an unlock": {"text": None},
         "no longer has --kubeconfig=/k --poll": {"options": {}},
-        "proxy": {"proxy": b""},
     }.items():
         with subtests.test(text):
             (loss,) = lost_setting_texts(OLD, attrs.evolve(OLD, **change))
@@ -74,11 +73,17 @@ def test_only_the_narrower_list_loses_something(narrow: bytes, wide: bytes) -> N
     assert list(lost_setting_texts(Installation(text=wide), Installation(text=narrow)))
 
 
-def test_settings_are_kept_unless_a_list_is_given() -> None:
+def test_only_the_given_settings_change() -> None:
     assert next_installation(OLD, Given(), LIST) == OLD
-    assert next_installation(OLD, Given(text=JAVA), LIST) == Installation(text=JAVA)
+    assert next_installation(OLD, Given(text=JAVA), LIST) == attrs.evolve(OLD, text=JAVA)
     changed = next_installation(OLD, Given(owner_first=False, options={"detector": "netlink"}), LIST)
     assert (changed.owner_first, changed.options) == (False, {"kubeconfig": "/k", "detector": "netlink"})
+
+
+def test_pod_keeps_no_setting_that_it_has_lost() -> None:
+    options = {"while-labelled": ""}
+    new = next_installation(OLD, Given(text=JAVA, options=options), LIST)
+    assert new == Installation(text=JAVA, options=options)
 
 
 def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
@@ -94,11 +99,11 @@ def test_only_the_list_of_the_pod_gives_way_to_that_of_the_node() -> None:
 
 
 @pytest.mark.parametrize("choice", [True, False, None])
-def test_choice_of_owner_first_is_kept_until_a_new_list(choice: bool | None) -> None:
+def test_choice_of_owner_first_outlasts_a_new_list(choice: bool | None) -> None:
     unit = agent_unit(follows=True, declines_owner_first=choice is False)
     old = installed(unit, file=None, owner_first_unit=owner_first_unit(choice=choice) or "")
     assert next_installation(old, Given(), None).owner_first is choice
-    assert next_installation(old, Given(text=JAVA), None).owner_first is None
+    assert next_installation(old, Given(text=JAVA), None).owner_first is choice
 
 
 def test_stored_units_without_a_choice_get_the_default() -> None:
