@@ -79,29 +79,29 @@ spec:
       variables.embedded.map(found, [found.apiVersion.split('/')[0], found.kind.lowerAscii()]).map(found, [found[0],
         found[1].matches('[^aeiou]y$') ? found[1].substring(0, size(found[1]) - 1) + 'ies'
           : found[1].matches('(s|x|ch|sh)$') ? found[1] + 'es' : found[1] + 's'])
-  - name: bootstrap
-    expression: variables.resources[0]
-  - name: infrastructure
-    expression: variables.resources[size(variables.resources) - 1]
   # The controller does not check a template, and a MachineDeployment could make objects from it.
-  - name: verbs
+  - name: needs
     expression: >-
-      variables.resources.exists(found, found[1].endsWith('templates')) ? ['create'] : ['embed', 'create']
+      variables.resources.map(found, {'group': found[0], 'resource': found[1], 'verbs': found[1].endsWith('templates') ? 'create' : 'embed or create'})
+  - name: bootstrap
+    expression: variables.needs[0]
+  - name: infrastructure
+    expression: variables.needs[size(variables.needs) - 1]
   # The cost limit of one expression allows only two checks, so each object has its own.
   validations:
   - expression: >-
-      !has(object.spec.bootstrapSpec) || variables.verbs.exists(verb,
-        authorizer.group(variables.bootstrap[0]).resource(variables.bootstrap[1]).namespace(request.namespace).check(verb).allowed())
+      !has(object.spec.bootstrapSpec) || variables.bootstrap.verbs.split(' or ').exists(verb,
+        authorizer.group(variables.bootstrap.group).resource(variables.bootstrap.resource).namespace(request.namespace).check(verb).allowed())
     reason: Forbidden
     messageExpression: >-
-      request.userInfo.username + ' needs the verb ' + variables.verbs.join(' or ') + ' for ' + variables.bootstrap[1] + '.' + variables.bootstrap[0]
+      request.userInfo.username + ' needs the verb ' + variables.bootstrap.verbs + ' for ' + variables.bootstrap.resource + '.' + variables.bootstrap.group
         + ' in namespace ' + request.namespace + ', because spec.bootstrapSpec has this kind'
   - expression: >-
-      !has(object.spec.infrastructureSpec) || variables.verbs.exists(verb,
-        authorizer.group(variables.infrastructure[0]).resource(variables.infrastructure[1]).namespace(request.namespace).check(verb).allowed())
+      !has(object.spec.infrastructureSpec) || variables.infrastructure.verbs.split(' or ').exists(verb,
+        authorizer.group(variables.infrastructure.group).resource(variables.infrastructure.resource).namespace(request.namespace).check(verb).allowed())
     reason: Forbidden
     messageExpression: >-
-      request.userInfo.username + ' needs the verb ' + variables.verbs.join(' or ') + ' for ' + variables.infrastructure[1] + '.' + variables.infrastructure[0]
+      request.userInfo.username + ' needs the verb ' + variables.infrastructure.verbs + ' for ' + variables.infrastructure.resource + '.' + variables.infrastructure.group
         + ' in namespace ' + request.namespace + ', because spec.infrastructureSpec has this kind'
   - expression: >-
       has(object.spec.node) || ['embed', 'create'].exists(verb,
