@@ -21,7 +21,7 @@ commonAnnotations: {}
 kubeconfigSecrets: {}
 
 # For machines with spec.node. The controller may then change every Node and delete every pod of its own cluster.
-# true, false, or auto: only if, at the installation or upgrade, a machine names a Node that consents or is still lent, as after a trial.
+# true, false, or auto: only if, at the installation or upgrade, a machine names a Node that consents or may have to be closed, as after a trial.
 lendNodes: auto
 
 # The API groups whose kinds machines may use. They go into the CRD, the controller's ClusterRole and flags, and, except k0smotron.io, the role 5spot-team.

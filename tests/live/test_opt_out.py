@@ -168,7 +168,7 @@ def test_tenant_and_kubelet_cannot_forge_a_loan(plane: ControlPlane) -> None:
 
 
 @pytest.mark.ci(0)
-def test_chart_keeps_the_role_until_the_loan_ends(
+def test_chart_keeps_the_role_while_a_node_may_return(
     start_control_plane: StartControlPlane, tools: Path
 ) -> None:
     def grants() -> bool:
@@ -187,10 +187,9 @@ def test_chart_keeps_the_role_until_the_loan_ends(
         machine = product.machine("default", "desk")
         create(plane, machine | {"spec": {"node": {"name": "desk"}, "schedule": builders.reference()}})
         assert not grants()
-        create(plane, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "desk"}})
-        store(lentSince="2026-03-02T19:00:00Z", lastNode={"name": "desk", "uid": "of-another-node"})
-        assert not grants()
-        store(lastNode={"uid": plane.get("node", "desk")["metadata"]["uid"]})
+        store(lastNode={"name": "desk", "uid": "of-a-deleted-node"})
         assert grants()
-        store(lentSince=None)
+        create(plane, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "desk"}})
+        assert grants()
+        store(lastNode=None)
         assert not grants()

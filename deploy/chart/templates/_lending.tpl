@@ -12,8 +12,8 @@
         {{- if and (not $lends) .spec.node (not .spec.kubeconfigSecretRef) -}}
           {{- $node := lookup "v1" "Node" "" .spec.node.name -}}
           {{- $lends = eq (dig "metadata" "labels" "node-restriction.kubernetes.io/5spot-namespace" "" $node) .metadata.namespace -}}
-          {{- /* The controller finishes a loan without the consent. Only it can write the status, which names the Node by uid. */ -}}
-          {{- if and $node (dig "status" "lentSince" "" .) (eq (dig "status" "lastNode" "uid" "" .) (dig "metadata" "uid" "" $node)) -}}
+          {{- /* Only the controller writes lastNode: for a Node that consents, and for as long as it may have to close that Node. */ -}}
+          {{- if dig "status" "lastNode" "uid" "" . -}}
             {{- $lends = true -}}
           {{- end -}}
         {{- end -}}
