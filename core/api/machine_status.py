@@ -248,7 +248,9 @@ class ScheduledMachineStatus:
         "For `spec.node`: since when the Node is lent. Absent once it is closed and drained.", default=None
     )
     last_node: LastNode | None = prop(
-        "The last Node of the machine. It shows whether a Node without a Machine is left over.", default=None
+        "The last Node of the machine. It shows whether a Node without a Machine is left over, and whether a "
+        "plain Node that registers again is the same computer.",
+        default=None,
     )
     last_host: str | None = prop(
         "Address and port of the host that Cluster API has last installed for this machine. "

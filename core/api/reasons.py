@@ -339,9 +339,9 @@ NODE_OUT_OF_SERVICE: Final = _reason("NodeOutOfService", _FAULT,
     "a plain Node is Ready again, but still has the taint `node.kubernetes.io/out-of-service`",
     "remove that taint; the message has the command")
 NO_CONSENT: Final = _reason("NoConsent", _FAILURE,
-    "the Node of `spec.node` lacks the label that names this namespace; 5-Spot finishes a loan that it has "
-    "begun, and otherwise does not touch the Node",
-    "to lend the Node, run the command in the message; otherwise delete the machine")
+    "the Node of `spec.node` lacks the label that names this namespace; 5-Spot drains it once if it was lent "
+    "or has registered again, and otherwise does not touch it: if it is open, any pod may run there",
+    "to close the Node or to lend it, run the command in the message; otherwise delete the machine")
 NODE_REFUSED: Final = _reason("NodeRefused", _FAILURE,
     "the Node of `spec.node` belongs to the control plane, to Cluster API or to another ScheduledMachine",
     "delete this machine, and lend another Node")

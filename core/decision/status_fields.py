@@ -29,10 +29,11 @@ def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeRefe
 def last_node(context: ReconcileContext, node: NodeView | None) -> LastNode | None:
     """Return the new `status.lastNode`: the given Node, else the stored one.
 
-    That field outlasts the loan, so that the controller recognises a Node that is left behind.
+    That field outlasts the loan, so that the controller recognises a Node that is left behind. It
+    permits the drain of a plain Node without consent, so such a Node never replaces the stored one.
     """
     stored = context.status.last_node
-    if node is None:
+    if node is None or context.facts.lost_consent:
         return stored
     cluster = context.machine.intent.cluster_name
     seen = (cluster, node.name, node.uid, node.system_uuid)

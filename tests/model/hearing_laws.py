@@ -78,7 +78,9 @@ def a_node_has_the_taints_of_its_spec(life: Life) -> bool:
     if not _is_tended(life):
         return False
     found = {taint.key for taint in life.fake.node.taints} & _SPEC_TAINTS
-    return found != {taint.key for taint in life.view.spec.node_taints}
+    wanted = {taint.key for taint in life.view.spec.node_taints}
+    gets_no_new_taint = life.plain and states.must_finish(life.fake.node, life.view.status)
+    return not found <= wanted if gets_no_new_taint else found != wanted
 
 
 def a_node_has_the_question_of_its_spec(life: Life) -> bool:

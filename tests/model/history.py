@@ -55,6 +55,7 @@ class History:
         was_forced: whether that deletion was forced, so that no kubelet confirms the end.
         stop_has_failed: whether a pod's deletion has failed in the present removal.
         arrivals: when each pod has arrived on the closed plain Node, by its uid.
+        outlasted_node: the uids of the pods that were on the plain Node when it registered again.
         needs_cordon: whether the controller has ended a pod there whose creator heeds only a cordon.
         may_stay_cordoned: whether the taint has failed to keep pods out since the Node was last opened.
         held_on: the uid of the Node whose loan a reclaim has last ended.
@@ -85,6 +86,7 @@ class History:
     was_forced: bool = False
     stop_has_failed: bool = False
     arrivals: Mapping[str, datetime] = attrs.field(factory=dict)
+    outlasted_node: frozenset[str] = frozenset()
     needs_cordon: bool = False
     may_stay_cordoned: bool = False
     held_on: str = ""

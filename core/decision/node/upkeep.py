@@ -5,7 +5,8 @@
 * During a pause, only the hours in the labels are lowered.
 * While the owner waits for the host, at most the sleep lock is renewed.
 * If the plan begins a removal or patches the Node, the upkeep waits for the reconcile that follows.
-* A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint.
+* A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint. Without consent, it
+  gets no new taint at all.
 
 `closes` says that the Node is leaving, or has to stay cordoned.
 """
@@ -177,6 +178,8 @@ def _taint_plan(
     from_notice = notice_taints(notice, context.now, kept=recorded if closes else ())
     from_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
     wanted = from_spec + from_notice + agent_taints(context) + memory_taints(context)
+    if context.facts.lost_consent:  # after this drain, the machine could never remove a new taint
+        wanted = tuple([taint for taint in wanted if _is_on(node, taint)])
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
@@ -185,13 +188,12 @@ def _taint_plan(
 
 def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[NodeTaint, ...]:
     """Return the taints without new NoExecute ones, which would end the pods that a drain protects."""
-    on_node = {(taint.key, taint.value or None, taint.effect) for taint in node.taints}
-    harmless = []
-    for taint in taints:
-        is_new = (taint.key, taint.value or None, taint.effect.value) not in on_node
-        if not (is_new and taint.effect is TaintEffect.NO_EXECUTE):
-            harmless.append(taint)
-    return tuple(harmless)
+    return tuple([it for it in taints if it.effect is not TaintEffect.NO_EXECUTE or _is_on(node, it)])
+
+
+def _is_on(node: NodeView, taint: NodeTaint) -> bool:
+    wanted = (taint.key, taint.value or None, taint.effect.value)
+    return any((found.key, found.value or None, found.effect) == wanted for found in node.taints)
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:

@@ -3,7 +3,7 @@
 Start with `plan_for` in `lend.py`. The rules follow from these facts:
 
 * A name in a spec proves nothing. A machine touches only a Node that has consented. If the consent ends
-  during a loan, the machine finishes that loan (`consent.py`).
+  during a loan, or with a deletion of the Node, the machine still closes and drains it once (`consent.py`).
 * The state is on the Node, so it outlasts a lost status. `steps.py` has the patches between the states.
 * No reset follows a loan. So each pod counts until its kubelet confirms its end, also on a closed Node
   (`pods.py`).

@@ -27,8 +27,9 @@ from fivespot.core.decision.node.kubelet_wait import stop_step
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.node.messages import drain_timed_out
 from fivespot.core.decision.node.stop_work import pod_deletions, stop_times
-from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node import messages, steps
+from fivespot.core.decision.plain_node.consent import has_returned
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.pods import grace_period_cuts
 from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
@@ -37,7 +38,7 @@ from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.status_fields import new_reclaim, reclaim_events, reclaim_record
 from fivespot.core.decision.want.target import Target
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict
-from fivespot.core.names import LENT_SINCE
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, LENT_SINCE
 from fivespot.core.times.instant import add_clamped
 
 _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INSTALLED)
@@ -51,9 +52,7 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     if shutdown.started_at is None or context.paused_by is not None:
         return _wait_before_closing(context, shutdown, node)
     closing_patch = steps.close(context, node)  # empty if the Node needs no change
-    if context.status.shutdown is None or (
-        closing_patch and not has_closed_node(context.status.shutdown, node)
-    ):
+    if context.status.shutdown is None or (closing_patch and not has_closed_node(context.machine, node)):
         # First step: record the removal in status, and close the Node. The drain begins in a later reconcile.
         unanswered = context.target.decider is Decider.NEVER_RESOLVED
         text = messages.closing(node.name, context.verdict.message if unanswered else context.target.why)
@@ -68,6 +67,8 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
 
 def _wait_before_closing(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     plan = wait_to_begin_removal(context, shutdown)
+    if context.facts.lost_consent and not steps.has_closed_taint(node):
+        plan = attrs.evolve(plan, remedy=f"; {messages.takes_any_pod(node.name)}")
     # A Node without `lent-since` was found open, and a claim would falsely say that 5-Spot has lent it.
     # Such a Node is claimed only later, together with the taint that closes it.
     may_claim = context.paused_by is None and LENT_SINCE in node.annotations
@@ -75,11 +76,16 @@ def _wait_before_closing(context: PlainContext, shutdown: Shutdown, node: NodeVi
     return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
 
 
-def has_closed_node(shutdown: Shutdown, node: NodeView) -> bool:
-    """Whether the removal `shutdown` has already closed the Node.
+def has_closed_node(machine: MachineView, node: NodeView) -> bool:
+    """Whether the removal in the machine's status has already closed the Node.
 
     If such a Node now lacks our taint or cordon, another program has removed that, and the drain goes on.
     """
+    shutdown = machine.status.shutdown
+    if shutdown is None:
+        return False
+    if has_returned(machine, node) and CLAIMED_BY_ANNOTATION not in node.annotations:
+        return False  # the removal has closed only the Node that was deleted
     shows_drain = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
     # `shutdown.cordoned` is the record in status. Without it, `shows_drain` proves the closing only for a
     # graceful removal: an urgent removal may have cordoned the Node, and not yet closed it.

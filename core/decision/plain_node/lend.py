@@ -11,12 +11,13 @@ from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
 from fivespot.core.decision.node.agent_features import is_asked
+from fivespot.core.decision.node.drain import has_to_go
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep_closed
 from fivespot.core.decision.plain_node.closing import plan_closing
-from fivespot.core.decision.plain_node.consent import Refusal, refusal
+from fivespot.core.decision.plain_node.consent import Refusal, has_returned, lender_of, refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.opening import begin_loan, is_out_of_service, keep_lent
 from fivespot.core.decision.plan import ConditionState, Findings, Plan, best_effort, groups_of, required
@@ -54,9 +55,14 @@ def tends_node(context: PlainContext) -> bool:
 
     If a second machine names the same Node, the upkeep waits until one of the two has written `claimed-by`.
     Without that wait, the two could undo each other's changes.
+
+    A Node that has returned without its label gets the upkeep only while it has pods to drain. On an empty
+    one, the agent could only start a needless hold.
     """
     node = context.joined_node
-    return node is not None and (CLAIMED_BY_ANNOTATION in node.annotations or not context.obs.same_host)
+    if node is None or (has_returned(context.machine, node) and not any(map(has_to_go, context.pods))):
+        return False
+    return CLAIMED_BY_ANNOTATION in node.annotations or not context.obs.same_host
 
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
@@ -175,15 +181,21 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
         plan = _report_only(context, Existence.FAILING, reasons.NODE_LEFT_OPEN, text)
     else:
         still_open = messages.STILL_OPEN if context.loan_goes_on else ""
+        if node is not None and reason == reasons.NO_CONSENT and _stays_open(node):
+            message = f"{messages.takes_any_pod(node.name)} ; {message}"
         plan = _report_only(context, Existence.FAILING, reason, still_open + message)
     # `drop_finalizer` acts only on a deleted machine. `nothing_exists` drops the Node from status.
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), nothing_exists=True)
     if context.loan_goes_on:
         return plan
     if refused:
-        # `lastNode` permits the end of a loan. If it stayed, a forged claim could get the Node drained later.
+        # `lastNode` permits a drain without consent. If it stayed, a forged claim could cause one later.
         plan = attrs.evolve(plan, last_node=None)
     return _with_hold(context, plan)
+
+
+def _stays_open(node: NodeView) -> bool:
+    return not steps.has_closed_taint(node) and not lender_of(node)
 
 
 def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:

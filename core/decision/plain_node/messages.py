@@ -51,6 +51,17 @@ def consent_withdrawn(node: str, namespace: str) -> str:
     )
 
 
+def returned_without_consent(node: str, namespace: str) -> str:
+    return (
+        f"Node {node} has registered again without its opt-in label, so 5-Spot drains it once, and leaves "
+        f"it closed; to consent again: {consent_command([node], namespace)}"
+    )
+
+
+def takes_any_pod(node: str) -> str:
+    return f"Node {node} is open, so any pod may run there; to close it: {close_command([node])}"
+
+
 def of_control_plane(node: str, label: str) -> str:
     return f"Node {node} has the label {label}, and a Node of the control plane is never lent"
 

@@ -36,7 +36,7 @@ class Facts:
         requested: a request that starts a reclaim now.
         override: the annotation's override, even if it has ended. An InvalidSpec says why it is ignored.
         owner_need: why the owner has the host.
-        lost_consent: the message for a plain Node that has withdrawn its consent during the loan; else empty.
+        lost_consent: the message for a plain Node that is drained without its consent; else empty.
     """
 
     obs: Observation

@@ -6,63 +6,28 @@ import attrs
 import pytest
 
 from fivespot.core import names
-from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.common import condition
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Present, Unknown
-from fivespot.core.decision.observation import FoundTaint, MachineView, Observation, PodView
+from fivespot.core.decision.observation import FoundTaint, MachineView, Observation
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.kubernetes.distributions import CONTROL_PLANE_LABELS
 from fivespot.core.library.simulation.fake_cluster import FakeCluster
 from fivespot.core.reconcile.memory import Memory
 from tests.model import mishaps, model, moves
-from tests.model.life import DAEMON, POD, Life, edited
+from tests.model.life import DAEMON, POD, edited
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, UNREADABLE, Move, time_passes
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
+from tests.model.plain_node.stories import at, found, settled, state, working
 from tests.model.plain_node.worlds import STARTS, begins
 from tests.model.scenarios import Told, after, goes_on, happens
 from tests.model.worlds import life_after
 
 OPEN_COMMAND = "kubectl taint node desk-7 5spot.finos.org/closed:NoSchedule-"
 CONSENT_COMMAND = "kubectl label node desk-7 --overwrite node-restriction.kubernetes.io/5spot-namespace=desks"
-
-
-def at(start: str, *events: Move) -> Told:
-    """Return the scenario at a start of `worlds.py`, at rest after these moves."""
-    told = Told()
-    told.life = life_after(*STARTS[start]).copy()
-    happens(*events)(told)
-    told.settle()
-    return told
-
-
-def found(life: Life, of_type: str) -> Condition | None:
-    return condition(life.view.status.conditions, of_type)
-
-
-def state(life: Life, of_type: str) -> tuple[str, str]:
-    return found(life, of_type).status, found(life, of_type).reason
-
-
-def working(life: Life) -> list[PodView]:
-    return [pod for pod in life.fake.pods if states.works(pod)]
-
-
-def settled(fake: FakeCluster, same_host: str = "") -> list[act.Event]:
-    """Reconcile a wanted machine until nothing changes. Return its Events."""
-    events: list[act.Event] = []
-    for _ in range(16):
-        decision = decide(fake.observe(model.VERDICTS["active"], same_host), model.NOW)
-        actions = [action for group in decision.groups for action in group.actions]
-        if fake.gone or (not actions and decision.status == fake.machine.status):
-            return events
-        fake.machine = attrs.evolve(fake.machine, status=decision.status)
-        events += decision.events
-        for action in actions:
-            fake.perform(action, model.NOW)
-    raise AssertionError("no rest")
 
 
 def named(name: str) -> MachineView:
@@ -225,13 +190,15 @@ def test_machine_of_the_next_namespace_keeps_the_loan() -> None:
     ("start", "events", "uid"),
     [
         pytest.param("new", (desk.toggle_consent,), "uid-node", id="never opted in"),
-        pytest.param("open", (), "uid-other", id="another Node with the name of a lent one"),
+        pytest.param("open", (), "uid-other", id="another computer with the name of a lent one"),
         pytest.param("closed", (desk.toggle_consent,), "uid-node", id="opted out between loans"),
         pytest.param("open", (desk.toggle_consent,), "uid-node", id="after the end of the loan"),
     ],
 )
 def test_forged_claim_gets_no_node_touched(start: str, events: tuple[Move, ...], uid: str) -> None:
-    node = attrs.evolve(states.registered(uid, closed=False, consent=False), annotations=FORGED)
+    computer = states.COMPUTER if uid == "uid-node" else "uuid-server"
+    node = states.registered(uid, closed=False, consent=False, computer=computer)
+    node = attrs.evolve(node, annotations=FORGED)
     fake = FakeCluster(machine=at(start, *events).life.fake.machine, node=node, pods=(POD,))
     settled(fake)
     assert (fake.node, fake.pods) == (node, (POD,))

@@ -74,7 +74,11 @@ def status_says_whether_the_node_is_lent(seen: Seen) -> str | None:
     if seen.lent and (status.lent_since is None or status.phase in PHASES_WITHOUT_OBJECTS):
         return f"not lent, {status.phase}"
     lent = status.lent_since or status.node_ref or status.shutdown or status.ready
-    return f"lent, {status.phase}" if lent and (node is None or states.is_closed(node)) else None
+    return (
+        f"lent, {status.phase}"
+        if lent and not seen.lent and (node is None or states.is_closed(node))
+        else None
+    )
 
 
 def a_loan_ends_only_on_a_closed_and_drained_node(seen: Seen) -> str | None:

@@ -114,11 +114,13 @@ def node_is_deleted(life: Life) -> bool:
     return found
 
 
-def _registers(life: Life, *, closed: bool) -> bool:
+def _registers(life: Life, *, closed: bool, computer: str = states.COMPUTER) -> bool:
     """Replace the Node by a new object, which has no consent."""
     node_is_deleted(life)
     life.serial += 1
-    life.fake.node = states.registered(f"uid-node-{life.serial}", closed=closed, consent=False)
+    life.fake.node = states.registered(
+        f"uid-node-{life.serial}", closed=closed, consent=False, computer=computer
+    )
     life.scanned = False
     return True
 
@@ -129,6 +131,28 @@ def node_registers_closed(life: Life) -> bool:
 
 def node_registers_open(life: Life) -> bool:
     return _registers(life, closed=False)
+
+
+def another_computer_registers(life: Life) -> bool:
+    return _registers(life, closed=False, computer="uuid-server")
+
+
+def _returns_with_its_pods(life: Life, *, closed: bool) -> bool:
+    """Replace the Node so soon that Kubernetes keeps its pods."""
+    pods = life.fake.pods
+    _registers(life, closed=closed)
+    life.fake.pods = pods
+    life.history.untimed = True
+    life.history.outlasted_node = frozenset(pod.uid for pod in pods)
+    return True
+
+
+def node_returns_open(life: Life) -> bool:
+    return _returns_with_its_pods(life, closed=False)
+
+
+def node_returns_closed(life: Life) -> bool:
+    return _returns_with_its_pods(life, closed=True)
 
 
 # An administrator

@@ -121,9 +121,9 @@ def pods_on_a_closed_node_are_reported(life: Life) -> bool:
 def no_pod_of_the_last_loan_is_blamed(life: Life) -> bool:
     """It has neither a toleration nor a `nodeName` that its author could remove."""
     found = condition(life.view.status.conditions, "NodeUndisturbed")
-    suspects = any(
-        not pod.deleting or pod.uid in life.history.arrivals for pod in life.fake.pods if not pod.daemon
-    )
+    # If a new Node is closed and labelled at first sight, no controller can tell its pods from arrivals.
+    arrivals = {*life.history.arrivals, *life.history.outlasted_node}
+    suspects = any(not pod.deleting or pod.uid in arrivals for pod in life.fake.pods if not pod.daemon)
     return found is not None and "toleration" in found.message and not suspects
 
 

@@ -17,17 +17,22 @@ RIVAL: Final = f"{NAMESPACE}/rival"
 """Another machine that names the same Node."""
 OTHERS: Final = "labs"
 """Another namespace."""
+COMPUTER: Final = "uuid-desk"
+"""The system UUID of the desk."""
 OUT_OF_SERVICE: Final = FoundTaint(key="node.kubernetes.io/out-of-service", value="off", effect="NoExecute")
 ADMINISTRATORS: Final = FoundTaint(key="example.com/desk", effect="NoSchedule")
 """A taint that 5-Spot has not set."""
 
 
-def registered(uid: str = "uid-node", *, closed: bool = True, consent: bool = True) -> NodeView:
+def registered(
+    uid: str = "uid-node", *, closed: bool = True, consent: bool = True, computer: str = COMPUTER
+) -> NodeView:
     """Return a Node that no machine has touched yet."""
     return NodeView(
         name=NODE,
         uid=uid,
         resource_version="1",
+        system_uuid=computer,
         ready=True,
         taints=(ADMINISTRATORS, CLOSED) if closed else (ADMINISTRATORS,),
         labels={names.CONSENT_LABEL: NAMESPACE} if consent else {},
@@ -69,14 +74,27 @@ def may_lend(node: NodeView | None) -> bool:
     )
 
 
+def has_just_returned(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
+    """Whether the computer that status records has a new Node, without a label and without a claim."""
+    return _is_successor(node, status) and names.CLAIMED_BY_ANNOTATION not in node.annotations
+
+
+def _is_successor(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
+    last = status.last_node
+    if _is_out_of_bounds(node) or names.CONSENT_LABEL in node.labels or last is None:
+        return False
+    return last.uid != node.uid and last.system_uuid == node.system_uuid
+
+
 def must_finish(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
-    """Whether the Node that status records has lost its consent during a loan of this namespace."""
+    """Whether the computer that status records has lost its consent during a loan, or with its Node."""
     if _is_out_of_bounds(node) or node.labels.get(names.CONSENT_LABEL) == NAMESPACE:
         return False
     claim = node.annotations.get(names.CLAIMED_BY_ANNOTATION, "")
     is_ours = claim.startswith(f"{NAMESPACE}/") and claim != RIVAL
     is_recorded = status.last_node is not None and status.last_node.uid == node.uid
-    return is_ours and is_recorded and names.LENT_SINCE in node.annotations
+    has_loan = is_ours and names.LENT_SINCE in node.annotations
+    return has_just_returned(node, status) or (has_loan and (is_recorded or _is_successor(node, status)))
 
 
 def may_touch(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
@@ -84,7 +102,8 @@ def may_touch(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
 
 
 def is_lent(node: NodeView | None, status: ScheduledMachineStatus) -> bool:
-    return may_touch(node, status) and not is_closed(node) and not is_stripped(node)
+    is_back = (is_closed(node) or is_stripped(node)) and not has_just_returned(node, status)
+    return may_touch(node, status) and not is_back
 
 
 def works(pod: PodView) -> bool:

@@ -81,7 +81,13 @@ WORLDS = {
     "Nodes that register again": _world(
         ("closed", "busy", "stopping"),
         *(desk.node_is_deleted, desk.node_registers_open, desk.node_registers_closed, desk.toggle_consent),
-        *(ACTIVE, INACTIVE),
+        *(desk.another_computer_registers, ACTIVE, INACTIVE),
+    ),
+    "Nodes that return with their pods": _world(
+        ("closed", "busy", "draining", "stopping", "held"),
+        *(desk.node_returns_open, desk.node_returns_closed, desk.owner_asks, moves.toggle_kill),
+        *(moves.toggle_pause, moves.delete_object, moves.next_action_fails, desk.taint_is_removed),
+        crashes=True,
     ),
     "an administrator's cordons and taints": _world(
         ("closed", "scanning", "busy", "draining", "held"),
@@ -166,6 +172,8 @@ SCENARIOS: Mapping[str, Sequence[Step]] = {
         goes_on,
     ),
     "a Node: a hold that changes hands": (*STARTS["held"], happens(desk.consent_moves_here), goes_on),
+    "a Node: it returns open in a loan": (*_BUSY, happens(desk.node_returns_open), goes_on),
+    "a Node: it returns closed in a drain": (*_DRAINING, happens(desk.node_returns_closed), goes_on),
     "a Node: deletion": (*_BUSY, happens(moves.delete_object), goes_on),
     "a Node: a restored backup": (*_DRAINING, happens(moves.restore), goes_on),
 }

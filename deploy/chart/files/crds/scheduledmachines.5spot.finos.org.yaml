@@ -684,7 +684,7 @@ spec:
                 format: date-time
                 maxLength: 35
               lastNode:
-                description: The last Node of the machine. It shows whether a Node without a Machine is left over.
+                description: The last Node of the machine. It shows whether a Node without a Machine is left over, and whether a plain Node that registers again is the same computer.
                 type: object
                 properties:
                   cluster:
