@@ -87,6 +87,27 @@ def applied_taints(annotations: Mapping[str, str]) -> tuple[Taint, ...]:
     return _parse_applied_taints(text) if text is not None else ()
 
 
+def with_missing_values(
+    recorded: Sequence[Taint],
+    present: Sequence[FoundTaint],
+    in_status: Sequence[Taint],
+    in_spec: Sequence[NodeTaint],
+) -> tuple[Taint, ...]:
+    """Return the `recorded` taints with the values that finos/5-spot leaves out of its annotation.
+
+    Its status has them. The migration from v1alpha1 drops the status, and then the spec has them. A value
+    counts only if the Node has it, because our own record of a taint without a value looks the same.
+    """
+    values = {(taint.key, taint.effect.value): taint.value for taint in in_spec}
+    values |= {(taint.key, taint.effect): taint.value for taint in in_status}
+    confirmed = {
+        (taint.key, taint.effect): taint.value
+        for taint in present
+        if taint.value and values.get((taint.key, taint.effect)) == taint.value
+    }
+    return tuple([attrs.evolve(it, value=it.value or confirmed.get((it.key, it.effect))) for it in recorded])
+
+
 @functools.lru_cache(maxsize=1024)
 def _parse_applied_taints(text: str) -> tuple[Taint, ...]:
     try:

@@ -39,7 +39,7 @@ from fivespot.core.decision.node.cordon import lifted_cordon_events, uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.memory import memory_taints
 from fivespot.core.decision.node.notice import Notice, leave_notice_of, notice_events, notice_taints
-from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
+from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints, with_missing_values
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effort
 from fivespot.core.names import APPLIED_TAINTS
@@ -71,7 +71,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         actions = labelling
     else:
         actions = _node_patches(context, node, taint_plan, labelling, closes=plan.closes_node)
-    our_taints = applied_taints(node.annotations)
+    our_taints = _recorded_taints(context, node)
     events = plan.events
     if context.loan_goes_on:
         events += notice_events(context, notice, node, our_taints)
@@ -174,7 +174,7 @@ def _taint_plan(
     spec = context.machine.spec
     if spec is None:
         return None
-    recorded = applied_taints(node.annotations)
+    recorded = _recorded_taints(context, node)
     from_notice = notice_taints(notice, context.now, kept=recorded if closes else ())
     from_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
     wanted = from_spec + from_notice + agent_taints(context) + memory_taints(context)
@@ -183,7 +183,17 @@ def _taint_plan(
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
-    return plan_taints(wanted, node.taints, ours)
+    plan = plan_taints(wanted, node.taints, ours)
+    # Write the completed record: only the Node outlasts a lost status.
+    return plan if recorded == applied_taints(node.annotations) else attrs.evolve(plan, changed=True)
+
+
+def _recorded_taints(context: ReconcileContext, node: NodeView) -> tuple[Taint, ...]:
+    if not (recorded := applied_taints(node.annotations)):
+        return ()
+    spec = context.machine.spec
+    in_spec = spec.node_taints if spec is not None else ()
+    return with_missing_values(recorded, node.taints, context.status.applied_node_taints, in_spec)
 
 
 def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[NodeTaint, ...]:

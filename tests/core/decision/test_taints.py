@@ -3,6 +3,7 @@
 import json
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,6 +25,7 @@ from tests.model.observations import (
     taint,
     up,
     with_spec,
+    with_status,
 )
 
 
@@ -196,6 +198,33 @@ def test_taints_removed_from_the_spec_leave_the_node() -> None:
     made = look(up(_TAINTED, machine=obs.machine, node=node()))
     assert "NodeTainted" not in {entry.type for entry in made.status.conditions}
     assert made.status.applied_node_taints == ()
+
+
+@pytest.mark.parametrize(
+    ("on_node", "in_status", "in_spec", "left", "recorded"),
+    [
+        pytest.param("yes", ["yes"], ["yes"], ["yes"], ["yes"], id="finos: completed"),
+        pytest.param("yes", ["yes"], [], [], [], id="finos: removed"),
+        pytest.param("yes", ["yes"], ["no"], ["no"], ["no"], id="finos: changed"),
+        pytest.param("yes", [], ["yes"], ["yes"], ["yes"], id="finos: without its status"),
+        pytest.param("theirs", ["yes"], [], ["theirs"], [], id="finos: an administrator's value"),
+        pytest.param("theirs", [None], [], ["theirs"], [], id="ours: an administrator's value"),
+        pytest.param("theirs", [None], ["theirs"], ["theirs"], [], id="ours: that value is wanted, too"),
+        pytest.param(None, ["old"], [], [], [], id="ours: status lags"),
+    ],
+)
+def test_record_without_a_value_gets_a_proven_one(on_node, in_status, in_spec, left, recorded) -> None:
+    obs = up(_TAINTED, node=node(taints=(taint(value=on_node),), annotations=_RECORDED))
+    obs = with_status(obs, applied_node_taints=tuple(_ours(value=value) for value in in_status))
+    wanted = [{"key": "example.com/lent", "effect": "NoSchedule", "value": value} for value in in_spec]
+    (action,) = actions(look(with_spec(obs, nodeTaints=wanted)))
+    assert ([it.value for it in action.taints], [it.value for it in action.applied]) == (left, recorded)
+
+
+def test_status_keeps_a_value_until_the_node_records_it() -> None:
+    obs = up(_TAINTED, node=node(taints=(taint(value="yes"),), annotations=_RECORDED))
+    obs = with_status(obs, applied_node_taints=(_ours(value="yes"),))
+    assert look(obs).status.applied_node_taints == (_ours(value="yes"),)
 
 
 def test_taint_conflict_is_reported_with_the_taint() -> None:
