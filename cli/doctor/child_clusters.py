@@ -10,7 +10,7 @@ from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.control.machine.children import ChildKey, child_key, unreachable
 from fivespot.cli.doctor.access import check_authorization, check_connection, check_permissions
-from fivespot.cli.doctor.plain_nodes import check_users_of_nodes
+from fivespot.cli.doctor.plain_nodes import check_opted_in_nodes, check_users_of_nodes
 from fivespot.cli.doctor.pods import check_pods
 from fivespot.cli.doctor.pool import check_pool
 from fivespot.cli.doctor.rules.permissions import node_cluster_rights
@@ -29,9 +29,16 @@ _AT_ONCE: Final = 8
 
 
 async def child_clusters(
-    management: Gateway, machines: list[MachineView], *, allow_local: bool
+    management: Gateway,
+    machines: list[MachineView],
+    all_machines: list[MachineView] | None,
+    *,
+    allow_local: bool,
 ) -> list[Remark]:
-    """Check the Secret, the connection and the permissions of each cluster that machines join."""
+    """Check the Secret, the connection and the permissions of each cluster that `machines` join.
+
+    For `all_machines`, see `check_opted_in_nodes`.
+    """
     by_cluster: dict[ChildKey, list[MachineView]] = {}
     for machine in machines:
         lends_node_of_other_cluster = machine.intent.node_name and not machine.intent.in_own_cluster
@@ -41,7 +48,9 @@ async def child_clusters(
 
     async def check(key: ChildKey) -> list[Remark]:
         async with slots:
-            return await _check_child_cluster(management, key, by_cluster[key], allow_local=allow_local)
+            return await _check_child_cluster(
+                management, key, by_cluster[key], all_machines, allow_local=allow_local
+            )
 
     keys = sorted(by_cluster, key=lambda key: (key.namespace, key.secret, key.entry))
     results = await asyncio.gather(*map(check, keys))
@@ -49,7 +58,12 @@ async def child_clusters(
 
 
 async def _check_child_cluster(
-    management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
+    management: Gateway,
+    key: ChildKey,
+    machines: list[MachineView],
+    all_machines: list[MachineView] | None,
+    *,
+    allow_local: bool,
 ) -> list[Remark]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
@@ -66,10 +80,12 @@ async def _check_child_cluster(
     async with gateway:
         # These refusals concern the account in the Secret. No role of our user would mend them.
         with reported_denials():
-            return await _check_connected(gateway, machines, subject)
+            return await _check_connected(gateway, machines, all_machines, subject)
 
 
-async def _check_connected(gateway: Gateway, machines: list[MachineView], subject: str) -> list[Remark]:
+async def _check_connected(
+    gateway: Gateway, machines: list[MachineView], all_machines: list[MachineView] | None, subject: str
+) -> list[Remark]:
     reached = attrs.evolve(await check_connection(gateway), subject=subject)
     if reached.level is Level.ERROR:
         return [reached]
@@ -82,6 +98,7 @@ async def _check_connected(gateway: Gateway, machines: list[MachineView], subjec
             gateway, admission.CHILD_CLUSTER_POLICIES, policies_subject, as_controller=True
         )
     findings += await check_users_of_nodes(gateway, machines, f" by {subject}")
+    findings += await check_opted_in_nodes(gateway, all_machines, f" by {subject}")
     findings += await check_pods(gateway, machines, f" by {subject}")
     findings += await check_pool(gateway, f" by {subject}")
     return [reached, *findings]

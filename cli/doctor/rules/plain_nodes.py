@@ -1,7 +1,7 @@
-"""Check what else runs on the Nodes of machines with `spec.node`: DaemonSets, our pods, and the agent."""
+"""Check plain Nodes: that each has a machine, and what else runs there: DaemonSets, our pods, the agent."""
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from fivespot.cli.doctor.rules.add_ons import (
@@ -19,7 +19,10 @@ from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.taints import applied_taints
-from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.plain_node.consent import why_never_lent
+from fivespot.core.decision.plain_node.messages import close_command
+from fivespot.core.decision.plain_node.steps import has_closed_taint
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import (
     AGENT_LABEL,
@@ -153,6 +156,30 @@ def check_own_pod_placement(
         for pod in pods
         if labels_of(pod).get("app") in APPS and (node := pod["spec"].get("nodeName")) in consenting
     ]
+
+
+def check_nodes_without_machine(
+    nodes: Iterable[NodeView], named: Collection[str], subject: str
+) -> list[Remark]:
+    """Warn of the Nodes that are opted in and open, unless they are `named` by a machine."""
+    left_open = sorted(
+        node.name
+        for node in nodes
+        if CONSENT_LABEL in node.labels
+        and node.name not in named
+        and not has_closed_taint(node)
+        and not why_never_lent(node)
+    )
+    if not left_open:
+        return []
+    text = (
+        "these are opted in and open, but no ScheduledMachine names them, so any pod may run there: "
+        f"{join_first_names(left_open, _MAX_NAMES)}"
+    )
+    fix = (
+        f"create their machines, remove the label {CONSENT_LABEL}, or close them: {close_command(left_open)}"
+    )
+    return [warning("OpenNodeWithoutMachine", subject, text, fix)]
 
 
 def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[Remark]:
