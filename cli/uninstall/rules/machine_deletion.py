@@ -4,7 +4,7 @@ The functions take the raw stored object, because a machine that cannot be decod
 """
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final
 
 from fivespot.cli.uninstall.rules.deletions import Deletion
@@ -49,13 +49,18 @@ def secret_of(machine: Mapping[str, Any]) -> str:
 
 
 def closed_node_notes(
-    machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
+    machines: Sequence[Mapping[str, Any]],
+    seen: Mapping[str, NodeView] | None,
+    found_closed: Collection[str] = (),
 ) -> list[str]:
     """Return notes on how to open the Nodes that deleted machines leave closed, and on the Nodes left open.
 
     `seen` has the Nodes of the controller's cluster after the deletion, by name; None if they are unknown.
+    `found_closed` names its closed Nodes, including those whose machines were deleted earlier.
     """
     closed_by_secret, left_open = _closed_and_open_nodes(machines, seen)
+    if found_closed:
+        closed_by_secret.setdefault("", set()).update(found_closed)
     notes = []
     for secret, names in sorted(closed_by_secret.items()):
         where = f" of the cluster in Secret {secret}" if secret else ""

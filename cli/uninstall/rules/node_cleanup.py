@@ -14,7 +14,7 @@ from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.consent import is_of_cluster_api
-from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon
+from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon, is_closed
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.decision.reading.fields import entries, mapping_field
 from fivespot.core.texts.phrases import one_line
@@ -84,6 +84,15 @@ def cleanup_of(
         # another cluster lends the Node.
         return Cleanup(node=node.name, why_spared=f"in another cluster, {messages.claimed(node.name, claim)}")
     return cleanup
+
+
+def closed_nodes(
+    documents: Iterable[Mapping[str, Any]], namespace: str | None, deleted: Collection[str]
+) -> set[str]:
+    """Return the closed Nodes that `--open-nodes` would open. The arguments are as for `cleanup_of`."""
+    closed = (document for document in documents if is_closed(read_node(document)))
+    cleanups = (cleanup_of(document, namespace, machines=(), deleted=deleted) for document in closed)
+    return {each.node for each in cleanups if each is not None and not each.why_spared}
 
 
 def _is_our_key(key: str) -> bool:
