@@ -159,14 +159,15 @@ def node_of(machine: MachineView) -> NodeView | None:
     taints = [] if is_open else [TAINT]
     if reason_of(machine.status, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
         taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
-    # Without the consent, only the Node that status records is drained.
+    # Without the consent, only the computer that status records is drained. It may have a new Node.
     recorded = status.last_node if is_finishing_loan(machine) else None
+    drained_uid = (status.node_ref or recorded).uid if recorded is not None else None
     lacks_consent = is_left_alone(machine) or is_finishing_loan(machine)
     return NodeView(
         name=name,
-        uid=recorded.uid if recorded is not None else f"node-{name}",
+        uid=drained_uid or f"node-{name}",
         resource_version="1",
-        system_uuid=f"system-{name}",
+        system_uuid=recorded.system_uuid if recorded is not None else f"system-{name}",
         ready=True,
         taints=tuple(taints),
         # If the machine may not touch its Node, for any reason, simulate that by a missing consent label.

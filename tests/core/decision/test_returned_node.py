@@ -11,7 +11,7 @@ from fivespot.core.kubernetes.system_uuid import is_same_computer
 from fivespot.core.library.simulation.fake_cluster import FakeCluster
 from tests.model import model, moves
 from tests.model.life import POD, Life
-from tests.model.moves import ACTIVE, Move
+from tests.model.moves import ACTIVE, UNREADABLE, Move
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import states
 from tests.model.plain_node.stories import at, found, settled, state, working
@@ -145,7 +145,9 @@ def test_removal_of_the_taint_opens_the_node_for_good(is_status_stale: bool) -> 
 
 @RETURNS
 def test_empty_node_gets_no_agent(returns: Move) -> None:
-    fake = at("closed", returns).life.fake
+    """The upkeep would run while the controller waits for the list of pods."""
+    unlisted = UNREADABLE[act.Part.PODS]
+    fake = at("closed", unlisted, returns, unlisted).life.fake
     assert (fake.agent_config, names.AGENT_LABEL in fake.node.labels) == (None, False)
 
 

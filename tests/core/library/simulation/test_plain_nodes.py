@@ -124,18 +124,22 @@ def test_stored_refusal_and_hold_last():
     assert explain(fleet, "desk-1", EVENING).waiting == "as reported"
 
 
-def test_stored_drain_without_consent_ends_for_good():
+@pytest.mark.parametrize(("uid", "cause"), [("real", "no longer consents"), ("new", "has registered again")])
+def test_stored_drain_without_consent_ends_for_good(uid, cause):
     _, *machines = stored([nights(), plain_desk("desk-1"), plain_desk("desk-2")])
     draining = {
         "status.phase": "ShuttingDown",
         "status.decidedBy": "NoConsent",
         "status.lastNode.uid": "real",
+        "status.lastNode.systemUUID": "board",
+        "status.nodeRef.uid": uid,
     }
     fleet = fleet_of(*(changed(it, draining) for it in machines))
     for story in checked(fleet, EVENING).machines:
         last = story.changes[-1]
         assert (story.hours_active, last.reason, "still lent" in last.cause) == (0, reasons.NO_CONSENT, False)
-    assert explain(fleet, "desk-1", EVENING).target.decider.value == "NoConsent"
+    target = explain(fleet, "desk-1", EVENING).target
+    assert (target.decider.value, cause in target.why) == ("NoConsent", True)
 
 
 def test_lent_machines_with_invalid_specs_close_their_own_nodes():
