@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -13,9 +12,9 @@ from fivespot.core import names
 from fivespot.core.decision.plain_node.messages import left_closed
 from tests.cli.running import run
 from tests.live import product
-from tests.live.installed import ACCOUNTS
 from tests.live.node_patches import REQUEST, refused
 from tests.live.product import ROOT
+from tests.live.tenant import TENANT, add_machine, create, has_taint, running_controller, wait_for_reason
 from tests.support import builders
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
@@ -24,9 +23,6 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.shipped import output_of
 
-CONTROLLER = ACCOUNTS[0]
-TENANT = "tenant"
-
 
 @pytest.fixture(scope="module")
 def plane(
@@ -34,28 +30,11 @@ def plane(
 ) -> Iterator[ControlPlane]:
     # The Nodes have no kubelets, and have to stay Ready.
     controllers = [name for name in DEFAULT_CONTROLLERS if name != "node-lifecycle-controller"]
-    with start_control_plane(controllers=controllers) as plane:
-        product.install(plane)
-        for folder in ("controller", "own-cluster", "roles"):
-            plane.kubectl("apply", "-k", str(ROOT / "deploy" / folder))
-        plane.kubectl("create", "rolebinding", TENANT, "--clusterrole=5spot-team", f"--user={TENANT}")
-        product.install_node_agent(plane)
-        product.wait_until_allowed(plane, CONTROLLER, "patch", "nodes")
-        product.wait_until_allowed(plane, TENANT, "create", "scheduledmachines")
-        # An override lends the machines, so no provider has to run.
-        line = [sys.executable, "-m", "fivespot", "controller", "run"]
-        line += ["--kubeconfig", str(plane.kubeconfig(CONTROLLER))]
-        controller = product.Process(line, tmp_path_factory.mktemp("opt-out") / "controller.log")
-        controller.start()
-        try:
-            yield plane
-        finally:
-            controller.stop()
-            print(controller.log.read_text())
-
-
-def create(plane: ControlPlane, body: dict[str, Any], user: Path | None = None) -> None:
-    plane.kubectl("create", "-f", "-", input=json.dumps(body), kubeconfig=user)
+    with (
+        start_control_plane(controllers=controllers) as plane,
+        running_controller(plane, tmp_path_factory.mktemp("opt-out")),
+    ):
+        yield plane
 
 
 def kubelet(plane: ControlPlane, name: str) -> Path:
@@ -72,25 +51,6 @@ def register(plane: ControlPlane, name: str, annotations: dict[str, str]) -> Non
     plane.kubectl("run", name, "--image=work", "--overrides", json.dumps({"spec": {"nodeName": name}}))
     running = json.dumps({"status": {"phase": "Running"}})
     plane.kubectl("patch", "pod", name, "--subresource=status", "-p", running)
-
-
-def add_machine(plane: ControlPlane, name: str, **spec: Any) -> None:
-    machine = product.machine("default", name)
-    machine["metadata"]["annotations"] = {names.OVERRIDE: "on"}
-    machine["spec"] = {"node": {"name": name}, "schedule": builders.reference(), "reclaim": {}, **spec}
-    create(plane, machine, plane.kubeconfig(TENANT))
-
-
-def wait_for_reason(plane: ControlPlane, name: str, of_type: str, reason: str) -> None:
-    def is_reported() -> bool:
-        conditions = plane.get("sm", name).get("status", {}).get("conditions", ())
-        return any((each["type"], each["reason"]) == (of_type, reason) for each in conditions)
-
-    wait_until(is_reported, seconds=60, what=f"{of_type} of {name} has the reason {reason}", every=0.2)
-
-
-def has_taint(plane: ControlPlane, name: str) -> bool:
-    return names.CLOSED_TAINT in str(plane.get("node", name)["spec"])
 
 
 def opt_out_in_a_loan(plane: ControlPlane, name: str, label: str = f"{names.CONSENT_LABEL}-") -> None:
