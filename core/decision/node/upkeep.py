@@ -5,7 +5,8 @@
 * During a pause, only the hours in the labels are lowered.
 * While the owner waits for the host, at most the sleep lock is renewed.
 * If the plan begins a removal or patches the Node, the upkeep waits for the reconcile that follows.
-* A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint.
+* A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint. Without consent, it
+  gets no new taint at all.
 
 `closes` says that the Node is leaving, or has to stay cordoned.
 """
@@ -38,7 +39,7 @@ from fivespot.core.decision.node.cordon import lifted_cordon_events, uncordon
 from fivespot.core.decision.node.labels import label_upkeep, withdraw_labels
 from fivespot.core.decision.node.memory import memory_taints
 from fivespot.core.decision.node.notice import Notice, leave_notice_of, notice_events, notice_taints
-from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints
+from fivespot.core.decision.node.taints import TaintPlan, applied_taints, plan_taints, with_missing_values
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState, Plan, Taints, best_effort
 from fivespot.core.names import APPLIED_TAINTS
@@ -70,7 +71,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         actions = labelling
     else:
         actions = _node_patches(context, node, taint_plan, labelling, closes=plan.closes_node)
-    our_taints = applied_taints(node.annotations)
+    our_taints = _recorded_taints(context, node)
     events = plan.events
     if context.loan_goes_on:
         events += notice_events(context, notice, node, our_taints)
@@ -173,25 +174,36 @@ def _taint_plan(
     spec = context.machine.spec
     if spec is None:
         return None
-    recorded = applied_taints(node.annotations)
+    recorded = _recorded_taints(context, node)
     from_notice = notice_taints(notice, context.now, kept=recorded if closes else ())
     from_spec = _harmless_in_drain(spec.node_taints, node) if closes else spec.node_taints
     wanted = from_spec + from_notice + agent_taints(context) + memory_taints(context)
+    if context.facts.lost_consent:  # after this drain, the machine could never remove a new taint
+        wanted = tuple([taint for taint in wanted if _is_on(node, taint)])
     ours = with_startup_taint(recorded, node)
     if not wanted and not ours and APPLIED_TAINTS not in node.annotations:
         return None
-    return plan_taints(wanted, node.taints, ours)
+    plan = plan_taints(wanted, node.taints, ours)
+    # Write the completed record: only the Node outlasts a lost status.
+    return plan if recorded == applied_taints(node.annotations) else attrs.evolve(plan, changed=True)
+
+
+def _recorded_taints(context: ReconcileContext, node: NodeView) -> tuple[Taint, ...]:
+    if not (recorded := applied_taints(node.annotations)):
+        return ()
+    spec = context.machine.spec
+    in_spec = spec.node_taints if spec is not None else ()
+    return with_missing_values(recorded, node.taints, context.status.applied_node_taints, in_spec)
 
 
 def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[NodeTaint, ...]:
     """Return the taints without new NoExecute ones, which would end the pods that a drain protects."""
-    on_node = {(taint.key, taint.value or None, taint.effect) for taint in node.taints}
-    harmless = []
-    for taint in taints:
-        is_new = (taint.key, taint.value or None, taint.effect.value) not in on_node
-        if not (is_new and taint.effect is TaintEffect.NO_EXECUTE):
-            harmless.append(taint)
-    return tuple(harmless)
+    return tuple([it for it in taints if it.effect is not TaintEffect.NO_EXECUTE or _is_on(node, it)])
+
+
+def _is_on(node: NodeView, taint: NodeTaint) -> bool:
+    wanted = (taint.key, taint.value or None, taint.effect.value)
+    return any((found.key, found.value or None, found.effect) == wanted for found in node.taints)
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:
