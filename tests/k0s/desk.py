@@ -30,13 +30,6 @@ WORK = "sleep 1000000"
 """The program that each container of `tests.support.node.pods` runs."""
 
 
-def with_data_dir(folder: str) -> Object:
-    """Return a change of the spec that moves the data of k0s, with the tests' image."""
-    return bootstrap(
-        args=[f"--data-dir={folder}"], preK0sCommands=[LOAD_IMAGE.replace("/var/lib/k0s", folder)]
-    )
-
-
 class K0sDesk:
     """A host, and the machine and the schedule of the same name."""
 
@@ -47,6 +40,7 @@ class K0sDesk:
         self._number = number
         self._clusters = rack.clusters
         self._labels = {"desk": self.name}
+        self._has_moved_data = False
 
     def describe(self, changes: Object | None = None) -> None:
         """Apply the machine of the page, with its own schedule and a merge patch of its spec."""
@@ -71,6 +65,14 @@ class K0sDesk:
     def type(self, command: str) -> str:
         """Run an administrator's command, with the machine's name and namespace at its end."""
         return self.rack.terminal.type(f"{command} {self.name} -n {NAMESPACE}")
+
+    def move_data(self, folder: str) -> Object:
+        """Point the agent to the credentials in a folder, and return the spec's change for `--data-dir`."""
+        self.host.shell(f"5spot-agent install --kubeconfig {folder}/kubelet.conf")
+        self._has_moved_data = True
+        return bootstrap(
+            args=[f"--data-dir={folder}"], preK0sCommands=[LOAD_IMAGE.replace("/var/lib/k0s", folder)]
+        )
 
     def remove_clean_up_commands(self) -> None:
         """Leave the reset of the running loan to k0smotron."""
@@ -189,6 +191,8 @@ class K0sDesk:
         self.type("kubectl delete --ignore-not-found --timeout=6m sm")
         self.wait_until_out(None)
         self.repair()
+        if self._has_moved_data:
+            self.host.shell("5spot-agent uninstall", "python3 /root/5spot-agent.pyz install")
 
     def report(self) -> str:
         """Return the state of the host and its objects, for a failing test."""

@@ -1,7 +1,7 @@
 """The controller gives the objects what a spec lacks: a complete reset, and the kubelet's start-up taint."""
 
 from fivespot.core.names import AGENT_TAINT
-from tests.k0s.desk import WITH_SUDO, K0sDesk, with_data_dir
+from tests.k0s.desk import WITH_SUDO, K0sDesk
 from tests.live.k0smotron.workstation import bootstrap
 from tests.support.k0smotron.releases import V2
 from tests.support.node.pods import NEVER_ENDS
@@ -40,7 +40,7 @@ def test_reset_works_without_systemctl(desk: K0sDesk) -> None:
 
 def test_moved_data_is_deleted_with_its_pods(desk: K0sDesk) -> None:
     desk.host.shell("install -D /dev/null /data/thesis")
-    desk.join(with_data_dir("/data/k0s"))
+    desk.join(desk.move_data("/data/k0s"))
     desk.run_daemon()
     desk.end_the_night()
     desk.require_reset()

@@ -4,7 +4,7 @@ import pytest
 
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES
 from tests.bench.fleets import SM
-from tests.k0s.desk import K0sDesk, with_data_dir
+from tests.k0s.desk import K0sDesk
 from tests.live.k0smotron.workstation import bootstrap, infrastructure
 from tests.support.standins.cache import condition_of
 
@@ -20,7 +20,7 @@ from tests.support.standins.cache import condition_of
 def test_owners_file_survives_a_loan(desk: K0sDesk, flag: str, folder: str, is_deleted: bool) -> None:
     thesis = f"/{folder.split('/')[1]}/thesis"
     desk.host.shell(f"install -D /dev/null {thesis}")
-    moved = with_data_dir(folder) if flag == "--data-dir" else bootstrap(args=[f"{flag}={folder}"])
+    moved = desk.move_data(folder) if flag == "--data-dir" else bootstrap(args=[f"{flag}={folder}"])
     desk.describe(moved)
     desk.open_window()
     desk.wait("is refused", lambda: condition_of(desk.get(SM), "Ready").get("reason") == "HarmfulReset")
