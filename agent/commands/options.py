@@ -21,7 +21,7 @@ from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.owner.load import LOAD_GROUPS
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 
-_LOAD_GROUPS = ",".join(LOAD_GROUPS)
+_LOAD_GROUPS = ", ".join(LOAD_GROUPS)
 
 proc_root_option = setting(
     "--proc-root",

@@ -242,7 +242,8 @@ class ReclaimPolicy:
         "true: the Node takes no new pods while the condition AgentReady is not True. "
         "Needs killIfCommands, onUnlock or onLoad. Default: true with any of these, but a failure of "
         "keepAwake then keeps no pods away. With Cluster API, "
-        "the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
+        "the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule; "
+        "the controller adds it to a K0sWorkerConfig.",
         default=None,
     )
     on_unlock: bool | None = prop(

@@ -7,7 +7,7 @@ from ipaddress import ip_address
 from typing import Any, Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.k0smotron.harm import Harm, harm_of
+from fivespot.core.k0smotron.harm import Harm, harm_of_new_loan
 from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
 
 ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
@@ -54,7 +54,7 @@ def harm_in(spec: ScheduledMachineSpec) -> Harm | None:
             "if nobody works on the host, remove killIfCommands and the triggers in spec.reclaim"
         )
         return Harm("spec.infrastructureSpec.kind", kind, DISK_ERASED, remedy)
-    return harm_of(*reset_in(spec))
+    return harm_of_new_loan(*reset_in(spec))
 
 
 def reset_in(spec: ScheduledMachineSpec) -> tuple[Installation, CleanUp | None]:

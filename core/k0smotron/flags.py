@@ -27,8 +27,10 @@ OWN_FOLDERS: Final = {"--data-dir": "/data/k0s", KUBELET_DIR: "/data/kubelet"}
 _DATA_DIR: Final = "/var/lib/k0s"
 _FOLDER_OF_K0S: Final = re.compile("(?<![a-z])(?:k0s|kubelet)(?![a-z])", re.IGNORECASE)
 _EXPANDED_BY_SHELL: Final = re.compile("[$`*?[{]|^~")
-_HOME: Final = re.compile(r"(?is)/*|/+root|.*/(?:homes?[0-9]*|users)(?:/[^/]+)?")
+_HOMES: Final = r"(?is).*/(?:homes?[0-9]*|users)"
+_HOME: Final = re.compile(_HOMES + r"(?:/[^/]+)?|/*|/+root")
 """A home, or a folder that has homes."""
+_UP_TO_USER: Final = re.compile(_HOMES + r"/[^./][^/]*")
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
     "preStartCommands",
@@ -106,8 +108,8 @@ def is_folder_of_k0s(path: str) -> bool:
 
 
 def names_k0s(path: str) -> bool:
-    """Whether a path has `k0s` or `kubelet` as a word, and not as the name of a home."""
-    return bool(_FOLDER_OF_K0S.search(posixpath.normpath(path))) and not _is_home(path)
+    """Whether a path has `k0s` or `kubelet` as a word. A home's own name does not count."""
+    return bool(_FOLDER_OF_K0S.search(_UP_TO_USER.sub("", posixpath.normpath(path)))) and not _is_home(path)
 
 
 def is_plain_folder(path: str) -> bool:

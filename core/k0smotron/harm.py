@@ -70,9 +70,21 @@ def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None
         remedy = f"add {clean_up.field} that stop the kubelet and its containers, and reset the Node"
         return Harm(field, None, effect, remedy)
     if clean_up.commands is None:
-        return _harm_to_folder(installation, clean_up) or _unjudged_flag(installation, clean_up)
+        return _harm_to_folder(installation, clean_up)
     effect = "with an empty list, k0smotron neither stops nor resets k0s, so it runs on after the loan"
     return Harm(field, None, effect, advice_on_commands(installation, clean_up), installation.safe_reset())
+
+
+@functools.lru_cache(maxsize=256)
+def harm_of_new_loan(installation: Installation, clean_up: CleanUp | None) -> Harm | None:
+    """Return `harm_of`, or else the flag that a complete reset needs, but that we may not give it.
+
+    A running loan with such a flag needs no correction: k0smotron's own reset leaves the flag out.
+    """
+    harm = harm_of(installation, clean_up)
+    if harm is not None or clean_up is None or clean_up.commands or clean_up.awaits_pool:
+        return harm
+    return _unjudged_flag(installation, clean_up)
 
 
 def deletes_data(installation: Installation) -> bool:
@@ -101,9 +113,8 @@ def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | Non
 
 
 def _unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None:
-    """A correction of a pooled host would delete no less, and only keep the host from its pool."""
     unjudged = _unjudged_flags(installation)
-    if not unjudged or clean_up.is_pooled:
+    if not unjudged:
         return None
     flag = next(iter(unjudged))
     effect = (
@@ -111,7 +122,7 @@ def _unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None
         f"and one with it deletes {DELETED_BY_FLAG[flag]}, where the owner may have some"
     )
     remedy = _remedy_for_flag(installation, clean_up, flag)
-    return Harm("spec.bootstrapSpec.spec.args", unjudged[flag], effect, remedy, installation.safe_reset())
+    return Harm("spec.bootstrapSpec.spec.args", unjudged[flag], effect, remedy)
 
 
 def _unjudged_flags(installation: Installation) -> dict[str, str]:

@@ -37,12 +37,13 @@ def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901, PLR0912 
             text = f"{'cordon' if isinstance(action, act.Cordon) else 'uncordon'} Node {action.node}"
         case act.ClearReclaimRequest():
             text = f"clear the reclaim request on Node {action.node.name}"
+        case act.SetCleanUpCommands():
+            return StepKind.CORRECT_HOST, f"update {action.target.kind} {action.target.name}"
         case act.CopyHold():
             return StepKind.COPY_HOLD, f"update the annotation {RECLAIM_HOLD}"
         case (
             act.UnblockDeletion()
             | act.ForgetHost()
-            | act.SetCleanUpCommands()
             | act.AdoptOwner()
             | act.AnnotateMachine()
             | act.LabelMachine()

@@ -373,7 +373,7 @@ spec:
                     description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these.'
                     type: boolean
                   requireAgent:
-                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these, but a failure of keepAwake then keeps no pods away. With Cluster API, the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands, onUnlock or onLoad. Default: true with any of these, but a failure of keepAwake then keeps no pods away. With Cluster API, the kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule; the controller adds it to a K0sWorkerConfig.'
                     type: boolean
                   onUnlock:
                     description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'

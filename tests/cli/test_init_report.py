@@ -52,7 +52,7 @@ def test_remarks_of_a_reader_join_the_groups(tmp_path):
 def test_each_finding_of_lint_is_passed_on_once(tmp_path):
     rows = "".join(f"d{n},192.0.2.{n},ops,google chrome; Rscript; p{n}\n" for n in (1, 2))
     ended = of_sheet(tmp_path, f"name,address,ssh_user,programs\n{rows}", "--cluster=night")
-    for code in ("ProductName", "RscriptWithoutR", "ResetMayFail"):
+    for code in ("ProductName", "RscriptWithoutR"):
         assert ended.err.count(ended.remark(code).text) == 1
 
 

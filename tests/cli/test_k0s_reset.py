@@ -56,6 +56,18 @@ def test_other_hosts_get_no_note(tmp_path, subtests):
             assert "ResetMayFail" not in lint(tmp_path, changes).codes()
 
 
+def test_pool_with_moved_folders_gets_a_note(tmp_path, subtests):
+    for arg, has_note in [
+        ("--kubelet-root-dir=/var/lib/k8s", True),
+        ("--data-dir=/raid", True),
+        ("--data-dir=/raid/k0s", True),
+        ("--kubelet-root-dir=/raid/kubelet", False),
+    ]:
+        with subtests.test(arg):
+            done = lint(tmp_path, {f"{HOST}.pool": "desks", f"{K0S}.args": [arg]})
+            assert ("ResetMayFail" in done.codes()) == has_note
+
+
 def test_shipped_examples_get_no_note():
     assert "ResetMayFail" not in run("lint", EXAMPLES).codes()
 

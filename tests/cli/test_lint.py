@@ -69,7 +69,10 @@ def test_malformed_override_is_a_warning(tmp_path: Path) -> None:
 def test_mistyped_off_is_a_warning(tmp_path: Path) -> None:
     machine = builders.scheduled_machine()
     machine["metadata"]["annotations"] = {"5spot.finos.org/override": "off till six"}
-    assert "OverrideMistyped" in run("lint", written(tmp_path, machine, builders.time_based())).codes()
+    new = written(tmp_path, machine, builders.time_based(), name="new.yaml")
+    old = written(tmp_path, builders.scheduled_machine(), builders.time_based())
+    assert "OverrideMistyped" in run("lint", new).codes()
+    assert "OverrideMistyped" in run("diff", old, new).codes()
 
 
 def test_query_that_may_return_zero_is_a_warning(tmp_path: Path) -> None:

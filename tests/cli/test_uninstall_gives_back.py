@@ -118,9 +118,14 @@ async def test_machine_without_a_node_gets_no_command(here: Site, uninstall: Uni
     assert "kubectl delete machine" not in await refusal(here, uninstall)
 
 
+def make_reset_harmful(here: Site) -> None:
+    edit(here, BOOTSTRAPS, CUT_FOLDER)
+    edit(here, HOSTS, {"spec.customCleanUpCommands": None})
+
+
 @with_lent_host
 async def test_harmful_live_reset_is_refused(here: Site, uninstall: Uninstall) -> None:
-    edit(here, BOOTSTRAPS, CUT_FOLDER)
+    make_reset_harmful(here)
     assert "kubectl delete machine" not in await refusal(here, uninstall)
     hold_lease(here)
     assert "deletes all of /home" in await refusal(here, uninstall)
@@ -129,7 +134,7 @@ async def test_harmful_live_reset_is_refused(here: Site, uninstall: Uninstall) -
 
 @with_lent_host
 async def test_printed_patch_ends_the_refusal(here: Site, uninstall: Uninstall) -> None:
-    edit(here, BOOTSTRAPS, CUT_FOLDER)
+    make_reset_harmful(here)
     hold_lease(here)
     command = one_line((await uninstall()).out, "kubectl patch").partition("kubectl patch")[2]
     patch = json.loads(shlex.split(command)[-1])

@@ -75,7 +75,7 @@ def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
     ],
 )
 def test_terminal_has_the_words_of_a_pipe(tmp_path: Path, line: str) -> None:
-    machines = [*desks(2, killIfCommands=["java"]), *desks(3, "workstation-with-a-long-name")]
+    machines = [*desks(2, killIfCommands=["java", "python"]), *desks(3, "workstation-with-a-long-name")]
     fleet = placed(HOME, [nights(), *machines])
     new = [changed(each, {"spec.enabled": False}) for each in fleet[1:]]
     files = {"OLD": written(tmp_path, *fleet), "NEW": written(tmp_path, fleet[0], *new, name="new.yaml")}

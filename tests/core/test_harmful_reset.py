@@ -103,7 +103,16 @@ def test_empty_list_gets_the_commands(subtests):
 
 
 def test_folder_of_unknown_use_needs_a_name_or_commands(subtests):
-    folders = ("/data", "/raid", "/mnt/ssd/pods", "/var/lib/k8s", "/raid/nik0s", "/raid/k0stas", "/k0s/../d")
+    folders = (
+        "/data",
+        "/raid",
+        "/mnt/ssd/pods",
+        "/var/lib/k8s",
+        "/raid/nik0s",
+        "/raid/k0stas",
+        "/home/k0s-admin/data",
+        "/k0s/../d",
+    )
     for flag, folder in itertools.product((FLAG, "--data-dir"), folders):
         with subtests.test(f"{flag}={folder}"):
             unknown = {f"{K0S}.args": [f'{flag}="{folder}"' if "." in folder else f"{flag}={folder}"]}

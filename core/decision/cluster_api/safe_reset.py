@@ -13,6 +13,7 @@ from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.cluster_api.pool_reservation import must_stay_reserved
 from fivespot.core.decision.digests import BOOTSTRAP, changed_spec_fields
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.observation import StepKind
 from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.spec_host import reset_in
 from fivespot.core.k0smotron.harm import Harm, harm_of
@@ -26,7 +27,9 @@ def with_safe_reset(context: CapiContext, plan: Plan) -> Plan:
     if correction is None or any(isinstance(action, ForgetHost) for action in actions_in(plan.groups)):
         return plan
     if index is not None:
-        must_be_stored = context.obs.failure is None or _live_harm(context, is_last_chance=True) is not None
+        failure = context.obs.failure
+        has_failed = failure is not None and failure.kind is StepKind.CORRECT_HOST
+        must_be_stored = not has_failed or _live_harm(context, is_last_chance=True) is not None
         group = required(correction) if must_be_stored else best_effort(correction)
         return attrs.evolve(plan, groups=(*plan.groups[:index], group, *plan.groups[index:]))
     if context.paused_by is not None:

@@ -1,6 +1,6 @@
 """Check a fleet: what admission would refuse, and what it accepts although it may surprise people."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Final
 
@@ -9,7 +9,13 @@ import attrs
 from fivespot.core.api.kinds import COMPOSITE, MANUAL, PROMETHEUS, SCHEDULE_KINDS, SCHEDULED_MACHINE
 from fivespot.core.api.providers import OnEmpty
 from fivespot.core.decision.want.messages import FAIL_SAFE
-from fivespot.core.decision.want.override import FIELD, is_mistyped_off, override_of, reason_of_invalid
+from fivespot.core.decision.want.override import (
+    FIELD,
+    Override,
+    is_mistyped_off,
+    override_of,
+    reason_of_invalid,
+)
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.library.fleet import Fleet, Machine, about, require_fleet
 from fivespot.core.library.linting.composites import composite_pitfalls
@@ -149,6 +155,18 @@ def _lint_shared_hosts(fleet: Fleet) -> Iterator[Remark]:
             yield about(machine, warning.on_field("HostShared", field, host, text, remedy))
 
 
+def invalid_override_warnings(machines: Iterable[Machine]) -> Iterator[Remark]:
+    """Yield a warning for each machine whose override is invalid."""
+    for machine in machines:
+        yield from (about(machine, each) for each in _invalid_override(machine))
+
+
+def _invalid_override(machine: Machine) -> Iterator[Remark]:
+    if isinstance(override := override_of(machine.view.metadata.annotations), InvalidSpec):
+        text = "the override is invalid" if is_mistyped_off(override) else "the override is ignored"
+        yield warning.on_field(reason_of_invalid(override), FIELD, override.value, text, override.remedy)
+
+
 def _lint_machine(machine: Machine) -> Iterator[Remark]:
     if (spec := machine.view.spec) is not None:
         if spec.node is None:  # a machine of Cluster API
@@ -158,11 +176,8 @@ def _lint_machine(machine: Machine) -> Iterator[Remark]:
         yield from load_advice(spec)
         yield from memory_advice(spec)
         yield from program_remarks(spec.kill_if_commands or ())
-    override = override_of(machine.view.metadata.annotations)
-    if isinstance(override, InvalidSpec):
-        text = "the override is invalid" if is_mistyped_off(override) else "the override is ignored"
-        yield warning.on_field(reason_of_invalid(override), FIELD, override.value, text, override.remedy)
-    elif override is not None:
+    yield from _invalid_override(machine)
+    if isinstance(override := override_of(machine.view.metadata.annotations), Override):
         text = "during this override, the answer of the provider is ignored"
         yield note.on_field("Overridden", FIELD, str(override), text)
     yield from map(switch_advice, machine.idle_switches)

@@ -1,7 +1,7 @@
 """Name what a user's own clean-up commands for k0s may miss or delete.
 
 The controller leaves such commands alone, and no manifest shows what a script does, so these risks are notes.
-It completes or refuses every other reset (`core/k0smotron/`).
+Nor does it see a pool's commands before a loan. It completes or refuses every other reset.
 """
 
 import posixpath
@@ -22,8 +22,14 @@ from fivespot.core.k0smotron.flags import (
     is_folder_of_k0s,
     names_k0s,
 )
-from fivespot.core.k0smotron.harm import HOST_SPEC, advice_on_commands, begin_with
-from fivespot.core.k0smotron.reset import SERVICES, CleanUp, Installation
+from fivespot.core.k0smotron.harm import (
+    HOST_SPEC,
+    advice_on_commands,
+    begin_with,
+    deletes_data,
+    harm_of_new_loan,
+)
+from fivespot.core.k0smotron.reset import SERVICES, CleanUp, Installation, complete_reset
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import escape_controls, join_first_names
@@ -86,7 +92,11 @@ def reset_remarks(machine: MachineView) -> list[Remark]:
     if machine.spec is None or machine.spec.node is not None:
         return []
     installation, clean_up = reset_in(machine.spec)
-    if not installation.is_k0s or clean_up is None or not clean_up.commands or clean_up.awaits_pool:
+    if not installation.is_k0s or clean_up is None:
+        return []
+    if clean_up.awaits_pool:
+        return _pool_notes(installation, clean_up)
+    if not clean_up.commands:
         return []
     reset = _Reset(installation, clean_up)
     return [each for rule in (_stop_note, _edit_note, _folder_note) if (each := rule(reset))]
@@ -107,6 +117,20 @@ def grouped_reset_remarks(machines: Iterable[MachineView]) -> list[Remark]:
         )
         for remark, group in grouped(found, lambda pair: pair[0]).items()
     ]
+
+
+def _pool_notes(k0s: Installation, clean_up: CleanUp) -> list[Remark]:
+    """Name what a pooled host without commands would get. The controller cannot know that before the loan."""
+    alone = CleanUp(field=clean_up.field)
+    if deletes_data(k0s):
+        effect = "the controller corrects each reset, and the host then stays reserved for this machine"
+    elif complete_reset(k0s, alone) or harm_of_new_loan(k0s, alone):
+        effect = "the reset misses k0s or its data"
+    else:
+        return []
+    text = f"unless the pooled host has {clean_up.field}, {effect}"
+    remedy = "write them in spec.machine of each PooledRemoteMachine; see docs/cluster-api.md#pools"
+    return [note.on_field("ResetMayFail", f"{HOST_SPEC}.pool", None, text, remedy)]
 
 
 def _stop_note(reset: _Reset) -> Remark | None:

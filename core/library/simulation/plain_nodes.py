@@ -163,11 +163,13 @@ def node_of(machine: MachineView) -> NodeView | None:
     recorded = status.last_node if is_finishing_loan(machine) else None
     drained_uid = (status.node_ref or recorded).uid if recorded is not None else None
     lacks_consent = is_left_alone(machine) or is_finishing_loan(machine)
+    # A Node that is left alone must not pass for the recorded computer.
+    made_up_uuid = "" if lacks_consent else f"system-{name}"
     return NodeView(
         name=name,
         uid=drained_uid or f"node-{name}",
         resource_version="1",
-        system_uuid=recorded.system_uuid if recorded is not None else f"system-{name}",
+        system_uuid=recorded.system_uuid if recorded is not None else made_up_uuid,
         ready=True,
         taints=tuple(taints),
         # If the machine may not touch its Node, for any reason, simulate that by a missing consent label.

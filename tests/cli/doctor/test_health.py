@@ -144,6 +144,7 @@ def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests
 def test_start_up_taint_is_not_asked_of_a_plain_node() -> None:
     agent = {"killIfCommands": ["steam"], "reclaim": {"requireAgent": True}}
     joining = scheduled_machine(**agent)
+    joining["spec"]["bootstrapSpec"]["kind"] = "KubeadmConfig"
     plain = joining | {"spec": {"schedule": joining["spec"]["schedule"], "node": {"name": "desk"}, **agent}}
     for document, warned in ((joining, True), (plain, False)):
         view = read_machine(document)

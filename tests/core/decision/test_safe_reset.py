@@ -133,7 +133,7 @@ def test_other_resets_are_not_corrected(name):
         (spec({"args": [f"{FLAG}=/data"]}), ""),
         (spec({"args": [f"{FLAG}=/home/ann/.work"]}), ""),
         (spec({"args": [f"{FLAG}=/var/lib/k8s"]}), ""),
-        (spec({"args": ["--data-dir=/home/k0s"]}), ""),
+        (spec({"args": ["--data-dir=/home/k0s"]}, SUDO), ""),
         (
             spec({"args": [f"{FLAG}=/mnt/ssd", "--data-dir=/mnt/k0s", "--cri-socket=x"]}, {COMMANDS: []}),
             " --data-dir=/mnt/k0s",
@@ -184,6 +184,11 @@ def test_owners_disk_is_not_erased(kind, owner):
     assert (kinds(made), reason(made)) == ([], "HarmfulReset")
 
 
+@pytest.mark.parametrize("name", ["unknown data", "other runtime"])
+def test_running_reset_that_lacks_a_flag_is_not_corrected(name):
+    assert corrections(lent(HARMFUL[name][0])) == []
+
+
 def test_mended_spec_does_not_hide_the_running_reset():
     assert corrections(lent(spec(CUT), edited_to=spec())) == [(STOP, f"{RESET} {FLAG}=/home/.k0s/kubelet")]
 
@@ -215,12 +220,18 @@ def test_correction_is_required_before_the_deletion(end):
     assert required == ["SetCleanUpCommands", "Delete"]
 
 
-@pytest.mark.parametrize(("began_with", "is_required"), [(spec(CUT), True), (spec(host=SUDO), False)])
-def test_only_harm_keeps_the_machine_if_the_patch_fails(began_with, is_required):
+@pytest.mark.parametrize(
+    ("began_with", "failed", "is_required"),
+    [
+        (spec(CUT), StepKind.CORRECT_HOST, True),
+        (spec(host=SUDO), StepKind.CORRECT_HOST, False),
+        (spec({"args": ["--data-dir=/raid"]}, SUDO), StepKind.CORRECT_HOST, False),
+        (spec(host=SUDO), StepKind.OTHER, True),
+    ],
+)
+def test_only_harm_keeps_the_machine_if_the_patch_fails(began_with, failed, is_required):
     obs = at_rest(with_spec(attrs.evolve(lent(began_with), node=down().node), **began_with, killSwitch=True))
-    failure = Failure(
-        kind=StepKind.OTHER, step="update RemoteMachine", reason="Forbidden", message="no", since=NOW
-    )
+    failure = Failure(kind=failed, step="update RemoteMachine", reason="Forbidden", message="no", since=NOW)
     (patch,) = (
         it
         for it in look(attrs.evolve(obs, failure=failure)).groups
