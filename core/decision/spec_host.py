@@ -47,11 +47,11 @@ def harm_in(spec: ScheduledMachineSpec) -> Harm | None:
     if spec.node is not None:
         return None
     kind = spec.infrastructure_spec.kind
-    # A list or a trigger says that somebody works on the host. A dedicated server has neither.
+    # A list or a trigger shows that an owner works on the host. A dedicated server has neither.
     if kind in ERASE_DISK and spec.has_agent:
         remedy = (
             "use a RemoteMachine of k0smotron, or a plain Node; "
-            "if nobody works on the host, remove killIfCommands and the triggers in spec.reclaim"
+            "on a dedicated server, remove killIfCommands and the triggers in spec.reclaim"
         )
         return Harm("spec.infrastructureSpec.kind", kind, DISK_ERASED, remedy)
     return harm_of_new_loan(*reset_in(spec))
