@@ -10,7 +10,7 @@ from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.k0smotron.harm import Harm, harm_of_new_loan
 from fivespot.core.k0smotron.reset import CleanUp, Installation, clean_up_of, installation_of
 
-ERASE_DISK: Final = ("Metal3Machine", "TinkerbellMachine")
+DISK_ERASING_KINDS: Final = ("Metal3Machine", "TinkerbellMachine")
 """The infrastructure kinds that write a new system to the host."""
 DISK_ERASED: Final = (
     "this provider erases the disk of the host at every join, with the owner's system and files"
@@ -48,7 +48,7 @@ def harm_in(spec: ScheduledMachineSpec) -> Harm | None:
         return None
     kind = spec.infrastructure_spec.kind
     # A list or a trigger shows that an owner works on the host. A dedicated server has neither.
-    if kind in ERASE_DISK and spec.has_agent:
+    if kind in DISK_ERASING_KINDS and spec.has_agent:
         remedy = (
             "use a RemoteMachine of k0smotron, or a plain Node; "
             "on a dedicated server, remove killIfCommands and the triggers in spec.reclaim"

@@ -31,6 +31,7 @@ _HOMES: Final = r"(?is).*/(?:homes?[0-9]*|users)"
 _HOME: Final = re.compile(_HOMES + r"(?:/[^/]+)?|/*|/+root")
 """A home, or a folder that has homes."""
 _UP_TO_USER: Final = re.compile(_HOMES + r"/[^./][^/]*")
+"""The beginning of a path in a home. No user's name begins with a dot."""
 _COMMAND_FIELDS: Final = (
     "preK0sCommands",
     "preStartCommands",

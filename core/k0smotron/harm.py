@@ -77,14 +77,14 @@ def harm_of(installation: Installation, clean_up: CleanUp | None) -> Harm | None
 
 @functools.lru_cache(maxsize=256)
 def harm_of_new_loan(installation: Installation, clean_up: CleanUp | None) -> Harm | None:
-    """Return `harm_of`, or else the flag that a complete reset needs, but that we may not give it.
+    """Like `harm_of`, but also refuse an installation whose complete reset needs an unsafe flag.
 
     A running loan with such a flag needs no correction: k0smotron's own reset leaves the flag out.
     """
     harm = harm_of(installation, clean_up)
     if harm is not None or clean_up is None or clean_up.commands or clean_up.awaits_pool:
         return harm
-    return _unjudged_flag(installation, clean_up)
+    return _harm_of_unjudged_flag(installation, clean_up)
 
 
 def deletes_data(installation: Installation) -> bool:
@@ -112,7 +112,7 @@ def _harm_to_folder(installation: Installation, clean_up: CleanUp) -> Harm | Non
     return Harm(field, meant, effect, remedy, installation.safe_reset())
 
 
-def _unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None:
+def _harm_of_unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None:
     unjudged = _unjudged_flags(installation)
     if not unjudged:
         return None
@@ -126,8 +126,10 @@ def _unjudged_flag(installation: Installation, clean_up: CleanUp) -> Harm | None
 
 
 def _unjudged_flags(installation: Installation) -> dict[str, str]:
+    """Return the flags with which a reset may delete what the owner has."""
     flags = installation.flags
-    return {flag: value for flag, value in flags.items() if flag not in flags_of_k0s(flags)}
+    safe = flags_of_k0s(flags)
+    return {flag: value for flag, value in flags.items() if flag not in safe}
 
 
 def _remedy_for_flag(installation: Installation, clean_up: CleanUp, flag: str) -> str:

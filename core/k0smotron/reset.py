@@ -143,12 +143,12 @@ def clean_up_of(api_version: str, kind: str, spec: Mapping[str, Any]) -> CleanUp
     )
 
 
-def complete_reset(installation: Installation, clean_up: CleanUp | None) -> tuple[str, ...]:
+def complete_reset(installation: Installation, clean_up: CleanUp) -> tuple[str, ...]:
     """Return the commands for a host on which k0smotron's own reset would miss k0s or its folders; else none.
 
     A user's own commands stay. A pooled host gets none, because k0smotron would replace them.
     """
-    if clean_up is None or not installation.is_k0s:
+    if not installation.is_k0s:
         return ()
     if clean_up.commands is not None or clean_up.has_job or clean_up.is_pooled:
         return ()

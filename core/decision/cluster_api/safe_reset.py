@@ -21,7 +21,7 @@ from fivespot.core.k0smotron.reset import Installation, complete_reset
 
 
 def with_safe_reset(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by the correction. Only that of a harmful reset delays a deletion for more than a try."""
+    """Extend a plan by the correction. If that has failed, only a harmful reset keeps the Machine."""
     index = machine_deletion_index(plan.groups)
     correction = _correction(context, is_last_chance=index is not None)
     if correction is None or any(isinstance(action, ForgetHost) for action in actions_in(plan.groups)):

@@ -7,21 +7,23 @@ from collections.abc import Iterator
 from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.decision.spec_host import DISK_ERASED, ERASE_DISK
+from fivespot.core.decision.spec_host import DISK_ERASED, DISK_ERASING_KINDS
 from fivespot.core.library.linting.addresses import REMEDY, unusable_kind
 from fivespot.core.public.remarks import Remark, warning
 
 _HOST: Final = "spec.infrastructureSpec.spec"
 _K0S: Final = ("K0sWorkerConfig", "K0sControllerConfig")
 _NEED_VERSION: Final = ("KubeadmConfig", "RKE2Config", "TinkerbellMachine")
-_SPELLINGS: Final = {kind.lower(): kind for kind in (*_K0S, *_NEED_VERSION, *ERASE_DISK, "RemoteMachine")}
+_SPELLINGS: Final = {
+    kind.lower(): kind for kind in (*_K0S, *_NEED_VERSION, *DISK_ERASING_KINDS, "RemoteMachine")
+}
 
 
 def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
     """Yield the settings that keep the host from joining, or from returning to its owner as it was."""
     infrastructure = spec.infrastructure_spec
     # With an agent, the controller refuses the machine, and `lint` reports that.
-    if infrastructure.kind in ERASE_DISK and not spec.has_agent:
+    if infrastructure.kind in DISK_ERASING_KINDS and not spec.has_agent:
         yield warning.on_field(
             "DiskErased",
             "spec.infrastructureSpec.kind",

@@ -121,10 +121,10 @@ def grouped_reset_remarks(machines: Iterable[MachineView]) -> list[Remark]:
 
 def _pool_notes(k0s: Installation, clean_up: CleanUp) -> list[Remark]:
     """Name what a pooled host without commands would get. The controller cannot know that before the loan."""
-    alone = CleanUp(field=clean_up.field)
+    no_commands = CleanUp(field=clean_up.field)
     if deletes_data(k0s):
         effect = "the controller corrects each reset, and the host then stays reserved for this machine"
-    elif complete_reset(k0s, alone) or harm_of_new_loan(k0s, alone):
+    elif complete_reset(k0s, no_commands) or harm_of_new_loan(k0s, no_commands):
         effect = "the reset misses k0s or its data"
     else:
         return []
