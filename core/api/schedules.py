@@ -218,6 +218,10 @@ class TimeBasedSpec(_DatedSpec):
     hours_of_day: tuple[str, ...] | None = prop(
         "Hours, such as 9-17. The last hour is included.", default=None, bounds=HOURS
     )
+    other_days_unknown: bool | None = prop(
+        "true: the days outside validFrom and validThrough are unknown, so `not` lends nothing then, either.",
+        default=None,
+    )
 
 
 @rules(

@@ -212,6 +212,9 @@ spec:
                   minLength: 1
                   maxLength: 256
                 maxItems: 100
+              otherDaysUnknown:
+                description: 'true: the days outside validFrom and validThrough are unknown, so `not` lends nothing then, either.'
+                type: boolean
             x-kubernetes-validations:
             - rule: has(self.windows) || (has(self.daysOfWeek) && has(self.hoursOfDay))
               message: write daysOfWeek and hoursOfDay, or windows
