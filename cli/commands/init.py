@@ -85,8 +85,9 @@ from fivespot.core.protocol.features import TRIGGERS
 @click.option(
     "--overwrite",
     is_flag=True,
-    help="Print also what would replace a machine's schedule by the stock hours, drop a freeze, or "
-    "with --nodes change a stored object. Print also if the cluster cannot be read.  [default: no]",
+    help="Print also what would drop a machine's hours, freeze, trigger or programs, lend it all day under "
+    "a freeze alone, or with --nodes change a stored object. Print also if the cluster cannot be read.  "
+    "[default: no]",
 )
 @click.option(
     "--cluster",
@@ -118,18 +119,30 @@ from fivespot.core.protocol.features import TRIGGERS
 )
 @click.option(
     "--schedule",
+    "schedules",
+    multiple=True,
     type=NameOrFile(),
     metavar="NAME|FILE",
-    help="The schedule that the machines follow. NAME is one of any kind that the cluster has. FILE, such as "
-    "xnys.yaml, ./freeze or -, has a schedule with its members, or several for --schedule-by, and the output "
-    "gets a copy. Beside the column working-hours, FILE is a further condition, such as a freeze.  "
+    callback=options.schedules,
+    help="A schedule that all machines follow, besides their rows' working hours. FILE, such as xnys.yaml, "
+    "./freeze or -, has one with its members, and may be repeated; the output gets a copy. With "
+    "--schedule-by, the files and folders only offer their schedules. NAME is one that the cluster has.  "
     "[default: that of --like; else the stock hours, as out-of-hours]",
 )
 @click.option(
     "--schedule-by",
     metavar="COLUMN",
-    help="Each row's cell in this column names its schedule: Lab C6 is lab-c6. Needs --schedule with a file "
-    "or a folder of the schedules.  [default: one schedule for all rows]",
+    help="Each row follows the schedules that its cell in this column names, such as 'Lab C6; no-exam' for "
+    "lab-c6 and no-exam. Needs --schedule with a file or a folder of the schedules.  "
+    "[default: all rows follow each --schedule]",
+)
+@click.option(
+    "--days-off",
+    multiple=True,
+    metavar="DATES",
+    callback=options.days_off,
+    help="The owners' working hours do not apply on these days, such as 2027-03-26,2027-12-24/2027-12-31. "
+    "Schedules still do. May be repeated.  [default: none]",
 )
 @click.option(
     "--only",
@@ -215,12 +228,14 @@ def command(sheet: BinaryIO | None, **values: Any) -> None:
       ssh_user       with --cluster: root, or a user with sudo without a password
       ssh_secret     with --cluster: the Secret with the private key; CLUSTER-ssh
 
-    A host is lent outside its owner's hours. Without any, it gets the stock hours: 19:00 to
-    07:00, and weekends. If --only or a # before its name leaves a row out, its stored machine is
-    switched off. The command only reads the cluster. To keep a fleet:
+    A host is lent when everything that its row follows allows it: outside its owner's hours, and
+    while each of its schedules is active. If the sheet and the options give neither, it gets the
+    stock hours: 19:00 to 07:00, and weekends. If --only or a # before its name leaves a row out,
+    its stored machine is switched off. The command only reads the cluster. To keep a fleet:
 
     \b
-      5spot init desks.csv --only 'On farm?=yes' --on-unlock > fleet.yaml
+      5spot init lab.csv --timezone Europe/London --on-unlock \\
+        --schedule ./schedules --schedule-by Timetable > fleet.yaml
       5spot diff fleet.yaml
       kubectl apply -f fleet.yaml
 

@@ -11,10 +11,11 @@ from fivespot.cli.init.rules import node_notes, stock_schedule
 from fivespot.cli.init.rules.apply_notes import apply_notes
 from fivespot.cli.init.rules.columns import HOURS
 from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
-from fivespot.cli.init.rules.dropped_schedules import require_dates_kept
-from fivespot.cli.init.rules.existing import Manifest, Output, host_of, key_of, schedule_of
+from fivespot.cli.init.rules.dropped_schedules import is_generated_all_of, require_dates_kept
+from fivespot.cli.init.rules.existing import Manifest, Objects, Output, host_of, key_of, schedule_of
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.hours_text import hours_text
+from fivespot.cli.init.rules.lost_protection import require_more_than_a_freeze, require_triggers_kept
 from fivespot.cli.init.rules.nodes import with_node_labels
 from fivespot.cli.init.rules.pattern import FleetPattern, without
 from fivespot.cli.init.rules.programs import require_no_programs_on_windows
@@ -44,13 +45,19 @@ def fit_to_cluster(
 ) -> Output:
     """Return the manifests with their namespace, schedule and defaults, and with the Nodes' `node_labels`."""
     output = Output(notes=wanted.notes)
+    stored = reading.stored
     providers = [*map(reading.placed, wanted.providers)]
     for part in Output(providers=providers, machines=[*map(reading.placed, wanted.machines)]).by_namespace():
-        output += _with_cluster_schedules(options, part, reading, hour_columns)
-    stored = reading.stored
-    machines = [with_defaults(it, pattern, stored, only_adds=options.only_adds) for it in output.machines]
-    require_no_programs_on_windows(machines, reading.nodes or {})
-    machines, notes = with_node_labels(machines, node_labels, reading.nodes)
+        scheduled = _with_cluster_schedules(options, part, reading, hour_columns)
+        machines = [
+            with_defaults(it, pattern, stored, only_adds=options.only_adds) for it in scheduled.machines
+        ]
+        completed = attrs.evolve(scheduled, machines=machines)
+        if not options.overwrite:
+            _require_owners_protected(options, pattern, completed, stored.beside(machines[0]), hour_columns)
+        output += completed
+    require_no_programs_on_windows(output.machines, reading.nodes or {})
+    machines, notes = with_node_labels(output.machines, node_labels, reading.nodes)
     return Output(providers=output.providers, machines=machines, notes=[*output.notes, *notes])
 
 
@@ -59,11 +66,7 @@ def _with_cluster_schedules(
 ) -> Output:
     """Return the manifests of one namespace, with the schedules that depend on the cluster."""
     stored = reading.stored.beside(wanted.machines[0])
-    is_guarded = not options.overwrite and not options.only_adds
     if HOURS in hour_columns:
-        pairs = ((stored.get(key_of(machine)), machine) for machine in wanted.machines)
-        moves = [(schedule_of(old), schedule_of(new)) for old, new in pairs if old and is_guarded]
-        require_dates_kept(moves, stored, wanted.providers, datetime.now(UTC))
         return wanted
     is_stock = bool(hour_columns) or options.uses_stock_hours
     names_zone = bool(hour_columns or options.timezone)
@@ -76,11 +79,33 @@ def _with_cluster_schedules(
         if not hour_columns:
             wanted = stock_schedule.with_stock_schedule(wanted, stored, zone or "UTC", is_named=names_zone)
         wanted = stock_schedule.with_stored_hours(wanted, stored, knows_zone=names_zone or zone is not None)
-    if is_guarded:
+    if not options.overwrite and not options.only_adds:
         stock_schedule.require_no_hours_replaced(wanted, stored, is_stock=is_stock, names_zone=names_zone)
     if options.only_adds and (is_stock or name):  # omit the copy of a stored schedule
         return attrs.evolve(wanted, providers=[it for it in wanted.providers if key_of(it) not in stored])
     return wanted
+
+
+def _require_owners_protected(
+    options: InitOptions,
+    pattern: FleetPattern,
+    wanted: Output,
+    stored: Objects,
+    hour_columns: Collection[str],
+) -> None:
+    """Raise FivespotError if the manifests of one namespace look as if an option or a column is forgotten."""
+    if options.only_adds:  # no stored machine changes
+        new = [machine for machine in wanted.machines if key_of(machine) not in stored]
+        require_more_than_a_freeze(attrs.evolve(wanted, machines=new), stored)
+        return
+    pairs = ((stored.get(key_of(machine)), machine) for machine in wanted.machines)
+    moves = {(schedule_of(old), schedule_of(new)) for old, new in pairs if old}
+    if HOURS not in hour_columns and not pattern.offered:  # one `--schedule` may replace another
+        moves = {(old, new) for old, new in moves if is_generated_all_of(old, stored)}
+    offered = [*map(key_of, pattern.schedules_of_files)] if pattern.offered else []
+    require_dates_kept(moves, stored, wanted.providers, datetime.now(UTC), offered)
+    require_more_than_a_freeze(wanted, stored)
+    require_triggers_kept(wanted, stored)
 
 
 def print_fleet(
@@ -107,13 +132,15 @@ def print_fleet(
         *apply_notes(lent.providers, lent.machines, reading.stored),
         *doubtful_entries(machine["spec"].get("killIfCommands") for machine in lent.machines),
         *endless_hold_warnings(lent, options.allowed, datetime.now(UTC)),
-        *agent_notes(lent.machines),
+        *agent_notes(lent.machines, lent.providers),
         *taint_notes(lent.machines),
     ]
     of_user = {key_of(it) for it in lent.providers if not is_generated(it)}
-    if pattern.providers and key_of(pattern.providers[0]) in of_user:
-        text = f"the machines obey {schedule_of(pattern.machine)[1]}: {hours_text(pattern.providers[0])}"
-        remarks.append(info("ScheduleOfFile", "", text))
+    obeyed = {(it["kind"], it["name"]) for it in pattern.conditions} or {schedule_of(pattern.machine)}
+    for schedule in pattern.providers:
+        if key_of(schedule) in obeyed & of_user:
+            text = f"the machines obey {schedule['metadata']['name']}: {hours_text(schedule)}"
+            remarks.append(info("ScheduleOfFile", "", text))
     if reading.why_unread:
         effects = "names are unchecked, and an apply may replace objects"
         remarks.append(warning("ClusterUnread", "", f"cluster not read ({reading.why_unread}): {effects}"))

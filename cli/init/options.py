@@ -22,8 +22,9 @@ from fivespot.cli.shared.options.selection import checked_selector
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
-from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD
+from fivespot.core.errors import InvalidSpec, short_repr_for_message
+from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD, TRIGGERS
+from fivespot.core.schedule import TIME_BASED, read_spec
 from fivespot.core.schedule.typed_hours import read_zone
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
@@ -52,8 +53,9 @@ class InitOptions:
     namespace: str | None
     like: str | None
     timezone: str | None
-    schedule: str | ScheduleFile | None
+    schedules: Sequence[str | ScheduleFile]
     schedule_by: str | None
+    days_off: Sequence[str]
     only: Sequence[str]
     ignored: Sequence[str]
     k0s_version: str | None
@@ -67,19 +69,36 @@ class InitOptions:
     cluster: ClusterAccess
 
     @property
-    def has_schedule_file(self) -> bool:
-        """Whether `--schedule` names a file."""
-        return isinstance(self.schedule, ScheduleFile)
+    def schedule_files(self) -> list[ScheduleFile]:
+        """The values of `--schedule` that name files."""
+        return [it for it in self.schedules if isinstance(it, ScheduleFile)]
 
     @property
     def schedule_name(self) -> str | None:
-        """The value of `--schedule`, unless it names a file."""
-        return self.schedule if isinstance(self.schedule, str) else None
+        """The value of `--schedule` that names no file."""
+        return next((it for it in self.schedules if isinstance(it, str)), None)
 
     @property
     def uses_stock_hours(self) -> bool:
         """Whether no option gives the machines a schedule."""
-        return self.schedule is None and self.like is None
+        return not self.schedules and self.like is None
+
+    @property
+    def for_agent(self) -> list[str]:
+        """The given options that need a program or a trigger."""
+        values = {
+            "--away-for": self.away_for,
+            "--keep-awake": self.keep_awake,
+            "--wake-up": self.wake_up,
+            "--owner-first": self.owner_first,
+        }
+        return [option for option, value in values.items() if value]
+
+    @property
+    def for_owners(self) -> list[str]:
+        """The given options that describe an owner, and so do not apply to a server."""
+        triggers = [trigger.option for trigger in TRIGGERS if self.triggers[trigger.field]]
+        return [*triggers, *(["--program"] if self.programs else []), *self.for_agent]
 
     @property
     def only_adds(self) -> bool:
@@ -147,6 +166,24 @@ def timezone(_context: click.Context, _option: click.Parameter, text: str | None
         raise click.BadParameter(f"{text!r}: {error}") from error
 
 
+def schedules[T](_context: click.Context, _option: click.Parameter, values: Sequence[T]) -> list[T]:
+    """Click callback: return each value of `--schedule` once."""
+    return [*dict.fromkeys(values)]
+
+
+def days_off(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> list[str]:
+    """Click callback: return the dates and ranges of `--days-off` in order, if `holidays` takes them."""
+    entries = sorted({entry.strip() for text in texts for entry in text.split(",")})
+    try:
+        read_spec(TIME_BASED, {"windows": [], "holidays": entries})
+    except InvalidSpec as error:
+        remedy = "write real dates such as 2027-03-26, and ranges such as 2027-12-24/2027-12-31, with commas"
+        if isinstance(error.value, str):
+            raise click.BadParameter(f"{short_repr_for_message(error.value)}: {remedy}") from error
+        raise click.BadParameter(error.remedy) from error
+    return entries
+
+
 def k0s_version(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
     """Click callback: return the text if it is a version of k0s, else fail."""
     if text is not None and not _K0S_VERSION.fullmatch(text):
@@ -196,17 +233,27 @@ def require_fitting_options(options: InitOptions, sheet: BinaryIO | None) -> Non
             checked_selector(text, "--nodes")
     if options.nodes:
         _refuse("--nodes", "--context chooses the cluster of the Nodes", {"--cluster": options.cluster_name})
-        columns = {"--column": options.mapped, "--only": options.only, "--ignore": options.ignored}
-        _refuse("--nodes", "Nodes have no columns", columns | {"--schedule-by": options.schedule_by})
+        columns: dict[str, object] = {
+            "--column": options.mapped,
+            "--only": options.only,
+            "--ignore": options.ignored,
+        }
+        columns |= {"--schedule-by": options.schedule_by, "--days-off": options.days_off}
+        _refuse("--nodes", "Nodes have no columns", columns)
+    if options.schedules[1:] and (name := options.schedule_name):
+        raise click.UsageError(
+            f"--schedule {name} is read as a name, and a repeated --schedule takes only files; "
+            f"{advice_on_name(name)}"
+        )
     if options.like is not None:
         _refuse("--like", "it takes the version from its file", {"--k0s-version": options.k0s_version})
-    if options.schedule_by is not None and not options.has_schedule_file:
+    if options.schedule_by is not None and not options.schedule_files:
         why = f"; {advice_on_name(options.schedule_name)}" if options.schedule_name else ""
         raise click.UsageError(
             f"--schedule-by needs --schedule with a file or a folder of the schedules{why}"
         )
     is_sheet_piped = sheet is not None and sheet is getattr(sys.stdin, "buffer", None)
-    if sum([is_sheet_piped, options.like == "-", options.schedule == ScheduleFile("-")]) > 1:
+    if sum([is_sheet_piped, options.like == "-", ScheduleFile("-") in options.schedules]) > 1:
         raise click.UsageError("only one of SHEET, --like and --schedule can be -; save the others as files")
 
 
@@ -237,13 +284,7 @@ def require_agent(options: InitOptions, pattern: FleetPattern, *, has_programs: 
     """
     if options.triggers[LOAD.field] and not has_away_for(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
-    values = {
-        "--away-for": options.away_for,
-        "--keep-awake": options.keep_awake,
-        "--wake-up": options.wake_up,
-        "--owner-first": options.owner_first,
-    }
-    given = [option for option, value in values.items() if value]
+    given = options.for_agent
     if given and not has_programs and not needs_agent(pattern.machine):
         programs = "--program NAME" if options.nodes else "the column programs"
         triggers = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)

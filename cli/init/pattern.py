@@ -10,7 +10,7 @@ import click
 from fivespot.cli.init.options import InitOptions, require_one_way_of_lending
 from fivespot.cli.init.rules.columns import HOUR_COLUMNS
 from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY, Manifest, schedule_of
-from fivespot.cli.init.rules.generated import is_generated
+from fivespot.cli.init.rules.generated import is_of_columns
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
     default_pattern,
@@ -28,9 +28,9 @@ from fivespot.cli.init.rules.programs import (
 from fivespot.cli.init.rules.reclaim import needs_agent, with_reclaim, without_rejoin
 from fivespot.cli.init.rules.reservation import DISK, MEMORY, with_reservation
 from fivespot.cli.init.rules.schedule_column import without_schedule
-from fivespot.cli.init.rules.schedule_file import with_schedule_of_file
+from fivespot.cli.init.rules.schedule_file import with_schedules_of_files
 from fivespot.cli.init.rules.taint import with_taint, without_taint
-from fivespot.cli.init.schedule import ScheduleFile, read_schedules
+from fivespot.cli.init.schedule import read_schedules
 from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
 from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.agent.config.mistakes import title_note
@@ -56,12 +56,12 @@ def fleet_pattern(options: InitOptions) -> FleetPattern:
     if pattern.is_plain and (secret := pattern.machine["spec"].get("kubeconfigSecretRef")):
         text = f"the Nodes must be those of the cluster in Secret {secret['name']}, and are not checked"
         echo_remarks([note("NodesOfOtherCluster", "", text)])
-    if not isinstance(file := options.schedule, ScheduleFile):
-        return pattern if file is None else attrs.evolve(pattern, providers=())
-    schedules = read_schedules(file, options.allowed)
+    if not options.schedule_files:
+        return attrs.evolve(pattern, providers=()) if options.schedule_name else pattern
+    schedules = read_schedules(options.schedule_files, options.allowed)
     if options.schedule_by is not None:
         return without_schedule(pattern, schedules)
-    pattern, remarks = with_schedule_of_file(pattern, schedules.providers, schedules.file, datetime.now(UTC))
+    pattern, remarks = with_schedules_of_files(pattern, schedules, datetime.now(UTC))
     echo_remarks(remarks)
     return pattern
 
@@ -118,13 +118,13 @@ def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
 def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Collection[str]) -> FleetPattern:
     """Return the pattern with its programs. Fail if it contradicts the hosts' known `columns`."""
     has_hours = any(column in columns for column in HOUR_COLUMNS)
-    if options.timezone and not has_hours and (options.has_schedule_file or options.like):
+    if options.timezone and not has_hours and (options.schedule_files or options.like):
         raise click.UsageError(
             "--like and --schedule FILE take the time zone from their file; remove --timezone"
         )
     fields = pattern.differing_spec_fields
-    if options.like and not has_hours and options.schedule is None:
-        if "spec.schedule" in fields or any(map(is_generated, pattern.providers)):
+    if options.like and not has_hours and not options.schedules:
+        if "spec.schedule" in fields or any(map(is_of_columns, pattern.providers)):
             raise FivespotError(
                 f"--like: the machines of {options.like} have their own hours, and the copies get none; "
                 f"add --schedule; {SEVERAL_SCHEDULES_REMEDY}"

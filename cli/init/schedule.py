@@ -5,6 +5,7 @@ file has content. Any other valid name is a name, whatever the current folder co
 """
 
 import os
+from collections.abc import Iterable
 
 import attrs
 import click
@@ -12,7 +13,7 @@ from click.shell_completion import CompletionItem
 
 from fivespot.adapters.files.unread import ENDINGS
 from fivespot.cli.init.rules.pattern import OfferedSchedules
-from fivespot.cli.init.rules.schedule_file import schedules_in
+from fivespot.cli.init.rules.schedule_file import require_distinct_names, schedules_in
 from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_fleet_problems
 from fivespot.cli.shared.options.objects import OBJECT
 from fivespot.core.api.allowed import AllowedGroups
@@ -57,11 +58,15 @@ class NameOrFile(click.ParamType[str | ScheduleFile]):
         return PATH.shell_complete(ctx, param, incomplete)
 
 
-def read_schedules(file: ScheduleFile, allowed: AllowedGroups) -> OfferedSchedules:
-    """Return the schedules of a file. End the command if it has none, or is invalid."""
-    fleet = load_fleet([file.path], allowed)
-    require_no_fleet_problems(fleet, done="printed")
-    return OfferedSchedules(file.label, schedules_in(fleet, file.label))
+def read_schedules(files: Iterable[ScheduleFile], allowed: AllowedGroups) -> OfferedSchedules:
+    """Return the schedules of the files. End the command if one has none, or is invalid."""
+    by_file = {}
+    for file in files:
+        fleet = load_fleet([file.path], allowed)
+        require_no_fleet_problems(fleet, done="printed")
+        by_file[file.label] = schedules_in(fleet, file.label)
+    require_distinct_names(schedules := OfferedSchedules(by_file))
+    return schedules
 
 
 def advice_on_name(name: str) -> str:

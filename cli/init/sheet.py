@@ -3,7 +3,7 @@
 One run reports the problems of all columns, cells and Nodes, so each step goes on with the valid rows.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import BinaryIO
 
@@ -22,24 +22,28 @@ from fivespot.cli.init.rules.dropped_schedules import (
     require_dates_kept,
     schedules_to_keep,
 )
-from fivespot.cli.init.rules.existing import Output, key_of, schedule_of
-from fivespot.cli.init.rules.hour_columns import hours_of_rows, with_hours
+from fivespot.cli.init.rules.existing import Manifest, Output, key_of, schedule_of
+from fivespot.cli.init.rules.generated import NamedHours
+from fivespot.cli.init.rules.hour_columns import hours_of_rows, require_one_zone_for_days_off
 from fivespot.cli.init.rules.labels import host_name_warnings, without_host_metadata
 from fivespot.cli.init.rules.manifests import RowMachine
+from fivespot.cli.init.rules.owners import owner_test
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.programs import lost_program_warnings
+from fivespot.cli.init.rules.row_schedules import with_all_schedules
 from fivespot.cli.init.rules.row_selection import Selection
-from fivespot.cli.init.rules.schedule_column import assign_schedules
+from fivespot.cli.init.rules.schedule_column import schedules_of_rows
 from fivespot.cli.init.rules.sheet import Sheet, column_name
 from fivespot.cli.init.rules.stock_schedule import has_stock_hours
 from fivespot.cli.init.rules.switch_off import LeftOutRow
+from fivespot.cli.init.rules.unused_options import unused_options
 from fivespot.cli.init.schedule import local_zone
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
-from fivespot.core.public.remarks import warning
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import count_with_noun
 
 
@@ -48,7 +52,8 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     sheet, selection, columns = read_rows(options, pattern, file)
     pattern = pattern_for_hosts(options, pattern, columns.known)
     if selection.chosen:
-        require_agent(options, pattern, has_programs=any("programs" in row.cells for row in selection.chosen))
+        has_programs = any("programs" in row.cells for row in (*sheet.rows, *sheet.commented))
+        require_agent(options, pattern, has_programs=has_programs)
     pattern, label_notes = without_host_metadata(pattern, sheet.rows, columns.labels, options.labels)
     with progress(f"checking {count_with_noun(len(selection.chosen), 'row')}"):
         row_machines, problems = manifests.machines_of(
@@ -73,15 +78,18 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     if not lent.machines and not others.machines:
         echo_remarks(others.notes)
         raise row_selection.empty_selection_error(sheet, selection)
+    stored = map(reading.stored.same_as, others.machines)
+    gives_back = any(it and it["spec"].get("enabled") is not False for it in stored)
     lent += Output(
         notes=[
+            *_check_options(options, pattern, sheet, columns, gives_back=gives_back),
             *row_selection.selection_notes(sheet, selection),
             *notes.column_notes(sheet, columns.unused, columns.labels),
             *notes.line_notes(sheet),
             *notes.cell_notes(selection.chosen, columns.labels),
             *label_notes,
             *(host_name_warnings(pattern, selection.chosen) if options.like else ()),
-            *lost_program_warnings(pattern.machine, lent.machines),
+            *lost_program_warnings(pattern.machine, filter(owner_test(lent.providers), lent.machines)),
         ]
     )
     lent, others = (switch_off.with_records(output, selection.conditions) for output in (lent, others))
@@ -105,26 +113,64 @@ def _with_schedules(
 ) -> tuple[Output, list[Problem]]:
     """Return the machines with the schedules of the files and of the columns; or else the refused cells."""
     now = datetime.now(UTC)
+    hours: Mapping[int, NamedHours] = {}
     problems: list[Problem] = []
+    if columns.hours:
+        hours, problems = hours_of_rows(
+            sheet,
+            selection.chosen,
+            columns.hours,
+            zone=options.timezone,
+            by=columns.schedule,
+            days_off=options.days_off,
+        )
+    namespaces = dict.fromkeys(each.namespace for each in row_machines)
+    references: Mapping[int, Sequence[Manifest]]
     if pattern.offered and columns.schedule:
-        given, problems = assign_schedules(row_machines, columns.schedule, pattern.offered, sheet, now)
+        references, given, cell_problems = schedules_of_rows(
+            row_machines, columns.schedule, pattern.offered, sheet, now, may_be_empty=HOURS in columns.hours
+        )
+        problems += cell_problems
+    elif columns.hours:
+        references = {each.row.line: pattern.conditions for each in row_machines}
+        given = Output(providers=_in_each(namespaces, pattern.copies_of_conditions))
     else:
-        namespaces = dict.fromkeys(each.namespace for each in row_machines)
-        providers = [copy for name in namespaces for copy in manifests.in_namespace(pattern.providers, name)]
-        given = Output(providers=providers, machines=[each.machine for each in row_machines])
-    if not columns.hours:
-        return given, problems
-    hours, hour_problems = hours_of_rows(sheet, selection.chosen, columns.hours, options.timezone)
-    if problems or hour_problems:
-        return Output(), [*problems, *hour_problems]
-    rows = [RowMachine(each.row, machine) for each, machine in zip(row_machines, given.machines, strict=True)]
-    output = with_hours(rows, hours, has_condition=options.has_schedule_file, rejoins=options.rejoin != {})
-    if options.has_schedule_file:
-        return Output(providers=given.providers, notes=given.notes) + output, []
+        machines = [each.machine for each in row_machines]
+        return Output(providers=_in_each(namespaces, pattern.providers), machines=machines), []
+    if problems:
+        return Output(), problems
+    require_one_zone_for_days_off(hours.values())
+    output = with_all_schedules(
+        row_machines, hours, references, given.providers, rejoins=options.rejoin != {}
+    )
+    if options.schedule_files:
+        return Output(notes=given.notes) + output, []
     if pattern.providers and output.machines and not options.overwrite:  # `--like` gives only settings
         move = (schedule_of(pattern.machine), schedule_of(output.machines[0]))
         require_dates_kept([move], {key_of(it): it for it in pattern.providers}, output.providers, now)
     return output, []
+
+
+def _in_each(namespaces: Iterable[str | None], providers: Sequence[Manifest]) -> list[Manifest]:
+    return [copy for name in namespaces for copy in manifests.in_namespace(providers, name)]
+
+
+def _check_options(
+    options: InitOptions, pattern: FleetPattern, sheet: Sheet, columns: Columns, *, gives_back: bool
+) -> list[Remark]:
+    """Refuse options that fit no row; but only warn of them if this run `gives_back` a host."""
+    unused = unused_options(
+        [*sheet.rows, *sheet.commented],
+        pattern,
+        for_owners=options.for_owners,
+        has_days_off=bool(options.days_off),
+        has_hours=HOURS in columns.hours,
+        by=columns.schedule,
+    )
+    remarks = [warning("OptionFitsNoRow", "", text) for text in unused]
+    if remarks and not gives_back:
+        raise FivespotError("\n".join(it.text for it in remarks))
+    return remarks
 
 
 def _header_problems(
@@ -136,7 +182,7 @@ def _header_problems(
     in_use = [*columns.known, *([ZONE] if columns.schedule else [])]
     zone = options.timezone or (local_zone() if options.uses_stock_hours and not columns.hours else None)
     yield from column_problems(sheet, selection.chosen, columns.unused, in_use, zone, datetime.now(UTC))
-    has_other_hours = options.has_schedule_file or not all(map(has_stock_hours, pattern.providers))
+    has_other_hours = options.schedule_files or not all(map(has_stock_hours, pattern.providers))
     if columns.hours and options.schedule_name:
         remedy = "--schedule NAME may be other hours, or a freeze; give a freeze as --schedule FILE"
         yield sheet.column_problem(columns.hours[0], remedy)
@@ -166,8 +212,7 @@ def _switched_off(
     flags = options.cluster.kubectl_flags
     rows = [row._replace(machine=reading.placed(row.machine)) for row in left_out]
     output = switch_off.switched_off(rows, lent.machines, reading.stored, selection.conditions, flags)
-    of_file = [it.body for it in pattern.offered.providers] if pattern.offered else pattern.providers
-    offered = {*map(key_of, of_file)}
+    offered = {*map(key_of, pattern.schedules_of_files)}
     for part in (lent + output).by_namespace():
         stored = reading.stored.beside(part.machines[0])
         kept = schedules_to_keep([*part.providers, *part.machines], stored, offered)

@@ -52,7 +52,10 @@ class ManualSpec:
     then: Then | None = prop("The answer after `until`: Active, Inactive, or none (Abstain).", default=None)
 
 
-_MEMBERS: Final = Bounds(min_items=1, max_items=32, remedy="write 1 to 32 provider references")
+MAX_MEMBERS: Final = 32
+_MEMBERS: Final = Bounds(
+    min_items=1, max_items=MAX_MEMBERS, remedy=f"write 1 to {MAX_MEMBERS} provider references"
+)
 _COMPOSITIONS: Final = ("allOf", "anyOf", "not", "firstOf")
 
 

@@ -4,7 +4,8 @@ A spec is written in local times, so the work has two steps. First, the checked 
 line: the local times at which it is active, without a zone (`line.py`). Then `engine.py` answers for
 instants, by reading that line at the zone's offset. There is no clock: the caller passes each instant.
 
-Start with `line.py` and `engine.py`. `lint.py` warns about valid specs that may surprise.
+Start with `line.py` and `engine.py`. `lint.py` warns about valid specs that may surprise, and `closures.py`
+tells a freeze from a timetable.
 `typed_hours.py` and `working_week.py` make a spec's windows from the hours at which an owner works.
 """
 

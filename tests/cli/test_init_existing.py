@@ -6,9 +6,21 @@ from pathlib import Path
 import pytest
 
 from fivespot.cli.init.rules.existing import full_spec
-from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED
+from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED, ONLY_ANNOTATION
 from tests.cli.floors import Floors, on_floors, provider, reference
-from tests.cli.init_runs import HOURS, add_node, apply, codes, live, names, printed, refusal, says, warned
+from tests.cli.init_runs import (
+    HOURS,
+    add_node,
+    apply,
+    beside,
+    codes,
+    live,
+    names,
+    printed,
+    refusal,
+    says,
+    warned,
+)
 from tests.cli.running import one_line, run, written
 from tests.support.builders import changed
 from tests.support.command_server import command_server
@@ -29,7 +41,7 @@ def test_second_run_prints_only_what_changes_nothing(floors: Floors) -> None:
     machine["metadata"]["labels"] = {"set-by": "hand"}
     machine["spec"] |= {"priority": 50, "enabled": True}
     again = floors.run(INIT)
-    assert (printed(again), "ObjectLeftOut" in codes(again)) == (printed(first)[1:], False)
+    assert (printed(again), "ObjectLeftOut" in codes(again)) == (printed(first), False)
     assert again.err.endswith(f"{CONSENT_LABEL}=default --kubeconfig {floors.kubeconfig}\n")
     recorded = json.dumps({"metadata": {field: {"set-by": "hand"} for field in ("labels", "annotations")}})
     for part, key, value, said in (
@@ -57,14 +69,15 @@ def test_new_machine_follows_the_stored_schedule(floors: Floors) -> None:
     add_node(floors, "desk-7")
     floors.add("default", nights(name=HOURS, timezone="US/Eastern"))
     for ended in (floors.run(INIT), floors.run(INIT, "--timezone=America/New_York")):
-        assert [one["spec"]["schedule"]["name"] for one in printed(ended)] == [HOURS]
+        schedule, machine = printed(ended)
+        assert (schedule["spec"]["timezone"], machine["spec"]["schedule"]["name"]) == ("US/Eastern", HOURS)
         assert says(ended, "StoredScheduleFollowed", "US/Eastern")
     assert names(floors.run(INIT, "-n", "tokyo")) == [HOURS, "desk-7"]
     schedule, machine = printed(floors.run(INIT, "--timezone=Asia/Tokyo"))
     assert schedule["metadata"]["name"] == machine["spec"]["schedule"]["name"] == f"{HOURS}-asia-tokyo"
     floors.add("default", plain_desk("desk-7", "desk-7"))
     nothing = floors.run(INIT)
-    assert (nothing.status, nothing.out, warned(nothing)) == (1, "", ["ObjectLeftOut", "OutputIncomplete"])
+    assert (nothing.status, nothing.out, warned(nothing)) == (1, "", ["ObjectLeftOut"])
     assert nothing.err.startswith("Error: nothing to add")
 
 
@@ -169,3 +182,22 @@ def test_overwrite_replaces_machines_and_no_schedule(floors: Floors) -> None:
     assert ended.remark("OutputDiffers").text.endswith(" in default/desk-7")
     floors.server.authorizer = lambda _, asked: asked.verb == "get" or asked.resource == "nodes"
     assert printed(floors.run(*update)) == [schedule, machine]
+
+
+@on_floors
+def test_machine_that_differs_is_printed_as_it_is_stored(floors: Floors) -> None:
+    for name in ("desk-7", "desk-8", "desk-9"):
+        add_node(floors, name)
+    sheet = "node,Lend?,Working hours\ndesk-7,yes,9-17\ndesk-8,yes,9-17\n"
+    for text in (sheet, sheet.replace("8,yes", "8,no")):
+        apply(floors, beside(floors, text, "--only=Lend?=yes", "--program=java", "--timezone=UTC"))
+    live(floors, "desk-7")["spec"] |= {"killIfCommands": ["java", "maya"], "killSwitch": True}
+
+    def stored():
+        bodies = [live(floors, name) for name in ("desk-7", "desk-8")]
+        return [(it["spec"], it["metadata"]["annotations"][ONLY_ANNOTATION]) for it in bodies]
+
+    before = stored()
+    apply(floors, ended := floors.run("init --nodes desk-7,desk-8,desk-9"))
+    assert sorted(names(ended)) == ["desk-7", "desk-8", "desk-9", HOURS, "outside-mon-fri-0900-1700-utc"]
+    assert (stored(), "killSwitch" in ended.out) == (before, False)

@@ -9,9 +9,9 @@ import pytest
 from fivespot.core.schedule import compile_schedule
 from tests.cli.floors import provider, reference
 from tests.cli.init_runs import apply, beside, floors_with_nodes, live, of_sheet, printed, refusal, says
-from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.running import lines, one_line, run, written
+from tests.cli.terms import followed, freeze, machines, random_shifts
 from tests.docs import sections
-from tests.support.builders import changed
 from tests.support.desks import nights
 from tests.support.sizes import seeds
 
@@ -19,7 +19,6 @@ HEADER = "node,Working hours,Working days,Timezone\n"
 SHEET = f"{HEADER}d1,9-17,,Europe/Warsaw\nd2,9am-5pm,Mon-Fri,Europe/Warsaw\nd3,9-17,,America/Toronto\n"
 WARSAW = "outside-mon-fri-0900-1700-europe-warsaw"
 CLOCKS = "timebasedspotschedules.spotschedules.5spot.finos.org"
-DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 QUARTERS = 7 * 96
 NEXT_YEAR = datetime.now(UTC).year + 1
 
@@ -30,21 +29,9 @@ def floors(tmp_path):
         yield cluster
 
 
-def machines(ended: Ended) -> dict[str, dict]:
-    return {it["metadata"]["name"]: it["spec"] for it in printed(ended) if it["kind"] == "ScheduledMachine"}
-
-
-def followed(ended: Ended) -> dict[str, str]:
-    return {name: spec["schedule"]["name"] for name, spec in machines(ended).items()}
-
-
-def freeze(folder, *holidays):
-    body = changed(nights("00:00", "24:00", name="no-freeze"), {"spec.holidays": [*holidays]})
-    return written(folder, body, name="freeze.yaml")
-
-
-def lent_quarters(working: set[int]) -> set[int]:
+def lent_quarters(shifts: list[range]) -> set[int]:
     """The plain model: a quarter is lent in a gap of more than eight, unless it is the gap's last."""
+    working = {quarter % QUARTERS for shift in shifts for quarter in shift}
 
     def free_run(quarter, step):
         return next(count for count in range(QUARTERS) if (quarter + count * step) % QUARTERS in working)
@@ -53,23 +40,9 @@ def lent_quarters(working: set[int]) -> set[int]:
     return {quarter for quarter, (back, ahead) in runs.items() if back + ahead - 1 > 8 and ahead > 1}
 
 
-def random_week(chance: random.Random) -> tuple[str, set[int]]:
-    def clock(quarter):
-        hour, minute = divmod(quarter % 96 * 15, 60)
-        return f"{hour % 12 or 12}:{minute:02}{'am' if hour < 12 else 'pm'}"
-
-    parts, working = [], set()
-    for _ in range(chance.randint(1, 3)):
-        days = chance.sample(range(7), chance.randint(1, 6))
-        start, length = chance.randrange(96), chance.choice([chance.randint(1, 40), chance.randint(1, 95)])
-        parts.append(f"{'/'.join(DAYS[day] for day in days)} {clock(start)}-{clock(start + length)}")
-        working |= {(96 * day + start + step) % QUARTERS for day in days for step in range(length)}
-    return "; ".join(parts), working
-
-
 def test_lent_hours_are_those_of_a_plain_model(tmp_path):
-    weeks = {f"d{seed}": random_week(random.Random(seed)) for seed in seeds(12, 300)}
-    weeks = {name: (cell, lent_quarters(working)) for name, (cell, working) in weeks.items()}
+    weeks = {f"d{seed}": random_shifts(random.Random(seed)) for seed in seeds(12, 300)}
+    weeks = {name: (cell, lent_quarters(shifts)) for name, (cell, shifts) in weeks.items()}
     rows = "".join(f"{name},{cell},,Asia/Kolkata\n" for name, (cell, lent) in weeks.items() if lent)
     ended = of_sheet(tmp_path, HEADER + rows)
     specs = {it["metadata"]["name"]: it["spec"] for it in printed(ended)}
@@ -214,7 +187,8 @@ def test_forgotten_freeze_is_refused(floors):
 
 
 def test_columns_replace_a_schedule_with_only_past_dates(floors):
-    apply(floors, beside(floors, "node\nd1\n", "--schedule", freeze(floors.kubeconfig.parent, "2020-01-01")))
+    past = freeze(floors.kubeconfig.parent, "2020-01-01")
+    apply(floors, beside(floors, "node\nd1\n", "--schedule", past, "--overwrite"))
     assert followed(beside(floors, SHEET))["d1"] == WARSAW
 
 

@@ -163,7 +163,7 @@ def test_output_of_calendar_is_read_from_a_pipe(folder: Path, monkeypatch: pytes
         "lab",
     ).out
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(calendar.encode())))
-    schedule, machine = printed(ended := offline("--schedule", "-"))
+    schedule, machine = printed(ended := offline("--schedule", "-", "--on-unlock"))
     assert (schedule, machine["metadata"]["namespace"]) == (yaml.safe_load(calendar), "lab")
     assert says(ended, "CalendarEnds", "2020-03-02")
     assert "only one of" in run("init", "-", "--schedule", "-").err

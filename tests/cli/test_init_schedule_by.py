@@ -120,7 +120,8 @@ def test_schedule_of_the_cluster_is_no_source(floors):
 
 
 def test_only_printed_schedules_are_linted(tmp_path):
-    assert not lines(by_hours(tmp_path, SHEET).err, "last-term")
+    ended = by_hours(tmp_path, SHEET)
+    assert (says(ended, "ScheduleNotFollowed", "last-term"), says(ended, "CalendarEnds")) == (True, False)
     assert says(by_hours(tmp_path, f"{SHEET}d4,last-term\n"), "CalendarEnds", "last-term", "validThrough")
 
 

@@ -162,10 +162,3 @@ def test_kubeconfig_of_a_distribution_is_a_sign_of_a_cluster(
     assert may_have_admin_kubeconfig(k3s)
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
     assert not may_have_admin_kubeconfig(k3s)
-
-
-@on_floors
-def test_forgotten_trigger_gets_a_warning(floors: Floors) -> None:
-    apply(floors, beside(floors, SHEET, "--on-unlock"))
-    assert not warned(beside(floors, SHEET, "--on-unlock"))
-    assert says(beside(floors, SHEET), "TriggerLost", "default/lab-1, default/lab-2", "--on-unlock")

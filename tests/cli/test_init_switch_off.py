@@ -39,7 +39,7 @@ def test_no_switches_off_and_yes_lends_again(floors):
     apply(floors, first := beside(floors, ALL, YES, "--on-unlock"))
     before = live(floors, "d2")["spec"]
     for _ in range(2):
-        apply(floors, ended := beside(floors, NO, YES))
+        apply(floors, ended := beside(floors, NO, YES, "--on-unlock"))
         assert (switched_off(ended), live(floors, "d2")["spec"]) == (D2, before | {"enabled": False})
         assert says(ended, "SwitchedOff", "d2")
     apply(floors, again := beside(floors, ALL, YES, "--on-unlock"))

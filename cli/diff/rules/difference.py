@@ -11,8 +11,8 @@ from fivespot.cli.diff.rules.edits import Edits, edited_fields, edited_specs, re
 from fivespot.cli.diff.rules.group_explanations import explain_groups
 from fivespot.cli.diff.rules.lost_freezes import lost_freezes
 from fivespot.cli.diff.rules.possible_answers import MAX_COMBINED_UNKNOWNS, scenarios
-from fivespot.cli.diff.rules.protection import Loss, compare_protection
 from fivespot.cli.diff.rules.right_now import Explained, held_answers, leaving, with_answers
+from fivespot.cli.shared.fleets.rules.protection import Loss, compare_protection
 from fivespot.cli.shared.views.rules.activity import Activity
 from fivespot.cli.shared.views.rules.days import Day, local_days
 from fivespot.cli.shared.views.rules.timelines import Timeline, machine_hours, main_zone, timelines

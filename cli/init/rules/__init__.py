@@ -3,8 +3,10 @@
 * The pattern: `pattern`, changed by `reclaim`, `reservation`, `schedule_file` and `taint`.
 * A sheet: `sheet` finds the rows, `row_selection` chooses among them, and `doubtful_columns` refuses to
   overlook a column. `columns`, `labels`, `programs` and `spelling` read the cells for `manifests`.
-* A row's schedule: `hour_columns` with `generated`, or `schedule_column`.
+* A row's schedule: `row_schedules` combines those of `hour_columns`, `schedule_column` and the pattern, as
+  `generated` objects. `owners` tells desks from servers. `unused_options` finds what fits no row.
 * Nodes: `choice`, then `nodes`.
-* Beside the `existing` objects: `stock_schedule`, `defaults`, `switch_off`, `dropped_schedules`, `addition`.
+* Beside the `existing` objects: `stock_schedule`, `defaults`, `switch_off`, `dropped_schedules`,
+  `lost_protection` and `addition`.
 * Remarks: `notes`, `node_notes`, `apply_notes` and `hours_text`. `report` sorts them.
 """

@@ -1,11 +1,10 @@
 """Select the manifests of `5spot init --nodes` whose apply only adds objects, and changes no stored one.
 
-An object that is stored unchanged is printed again, because `kubectl apply` fails on an empty input. A Node
-is left out if it has another machine, or may have one in a namespace that the user may not list.
+A Node's stored machine is printed as it is, because an apply that prunes deletes what the output lacks.
+A Node is left out if it has another machine, or may have one in a namespace that the user may not list.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Final
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
@@ -20,6 +19,7 @@ from fivespot.cli.init.rules.existing import (
     label_of,
     references_of,
 )
+from fivespot.cli.init.rules.portable import applied_manifest
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import name_of, value_at
@@ -29,16 +29,13 @@ from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, MACHINE_KI
 from fivespot.core.public.remarks import warning
 from fivespot.core.texts.phrases import join_first_names
 
-_INCOMPLETE: Final = warning(
-    "OutputIncomplete",
-    "",
-    "the output lacks objects, and Flux, Argo CD or an ApplySet delete what a file lacks",
-    "--overwrite prints all objects, and so updates the cluster's machines",
-)
 
-
-def only_new_objects(wanted: Output, nodes: Mapping[str, NodeView], stored: Stored) -> Output:
+def only_new_objects(
+    wanted: Output, nodes: Mapping[str, NodeView], stored: Stored
+) -> tuple[Output, list[Manifest]]:
     """Return the manifests of one namespace without the machines that would change or rival a stored one.
+
+    Also return the manifests of the stored machines that differ.
 
     Raises:
         FivespotError: a schedule would change, or a stored object would begin to follow a new one.
@@ -50,25 +47,30 @@ def only_new_objects(wanted: Output, nodes: Mapping[str, NodeView], stored: Stor
             raise FivespotError(f"{why}. Or {remedy}")
     by_host = grouped(stored.machines, host_of)
     machines = []
+    kept = []
     reasons = {}
     for machine in wanted.machines:
         node = nodes[host_of(machine)]
         if (same := stored.same_as(machine)) is not None:
             why = _why_not_applicable(machine, same)
+            if why and host_of(same) == node.name and not same["metadata"].get("deletionTimestamp"):
+                kept.append(applied_manifest(same))
         else:
             why = _why_taken(machine, node, by_host.get(node.name, []), all_known=stored.knows_all_namespaces)
         if why:
             reasons[node.name] = why
         else:
             machines.append(machine)
-    notes = [warning("ObjectLeftOut", "", f"a Node is left out: {why}") for why in reasons.values()]
+    notes = [
+        warning("ObjectLeftOut", "", f"the options are not applied to a Node: {why}")
+        for why in reasons.values()
+    ]
     if more := [*reasons][MAX_NAMES_PER_NOTE:]:
-        text = f"these are left out for such reasons, too: {', '.join(more)}"
+        text = f"nor to these, for such reasons: {', '.join(more)}"
         notes[MAX_NAMES_PER_NOTE:] = [warning("ObjectLeftOut", "", text)]
     if machines:
         _refuse_dangling_references([*wanted.providers, *machines], stored.beside(machines[0]))
-    notes = [*wanted.notes, *notes, _INCOMPLETE] if notes else [*wanted.notes]
-    return Output(providers=wanted.providers, machines=machines, notes=notes)
+    return Output(providers=wanted.providers, machines=machines, notes=[*wanted.notes, *notes]), kept
 
 
 def _refuse_dangling_references(manifests: Sequence[Manifest], stored: Objects) -> None:

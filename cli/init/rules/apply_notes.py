@@ -10,7 +10,6 @@ from fivespot.cli.init.rules.existing import (
     host_of,
     spec_after_apply,
 )
-from fivespot.cli.init.rules.reclaim import trigger_flags
 from fivespot.cli.init.rules.switch_off import is_disabled_by_hand
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.names import MACHINE_KIND
@@ -26,9 +25,6 @@ def apply_notes(providers: Sequence[Manifest], lent: Sequence[Manifest], stored:
     if changed := [old for new, old in applied if differing_fields(new, old)]:
         text = f"the output differs from the cluster in {_names(changed)}"
         yield note("OutputDiffers", "", text, "`5spot diff FILE` shows what an apply changes")
-    if lost := [(old, it) for new, old in applied for it in trigger_flags(old) - trigger_flags(new)]:
-        text = f"an apply takes a trigger from {_names([old for old, _ in lost])}"
-        yield warning("TriggerLost", "", text, f"to keep it for hosts with an owner, add {lost[0][1]}")
     if deleted := [old for _, old in pairs if old["metadata"].get("deletionTimestamp")]:
         text = f"the cluster is deleting {_names(deleted)}"
         yield warning("BeingDeleted", "", text, "apply again after that")

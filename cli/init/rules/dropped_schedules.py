@@ -21,35 +21,52 @@ from fivespot.core.texts.phrases import join_first_names
 
 
 def require_dates_kept(
-    moves: Iterable[tuple[Key, Key]], before: Objects, providers: Sequence[Manifest], now: datetime
+    moves: Iterable[tuple[Key, Key]],
+    before: Objects,
+    providers: Sequence[Manifest],
+    now: datetime,
+    offered: Collection[Key] = (),
 ) -> None:
-    """Raise FivespotError if the hours of a sheet would end a freeze, or other dates that machines obey.
+    """Raise FivespotError if the output would end a freeze, or other dates that machines obey.
 
-    `moves` has the old and the new schedule of each machine. A schedule of the user's file may lose dates.
+    `moves` has the old and the new schedule of each machine. A schedule of the user's file may lose dates,
+    and days off may go. So may a schedule that is `offered` to `--schedule-by`: a cell has changed.
     """
     today = now.date().isoformat()
     after = {key_of(body): body for body in providers}
-    generated = {key for key, body in after.items() if is_generated(body)}
     lost: dict[str, set[str]] = {}
     for old, new in set(moves):
-        of_file = {*with_dependencies([new], after)} - generated
+        of_file = {key for key in with_dependencies([new], after) if not is_generated(after.get(key))}
         kept = {date for key in of_file for date in _dates(key, after.get(key), today)}
-        for key in {*with_dependencies([old], before)} - of_file:
+        followed = with_dependencies([old], before)
+        with_days_off = {it for key in followed for it in _generated_members(key, "not", before)}
+        for key in {*followed}.difference(of_file, offered, with_days_off):
             if dates := _dates(key, before.get(key), today) - kept:
                 lost.setdefault(key[1], set()).update(dates)
-        if _is_with_condition(old, before) and not _is_with_condition(new, after):
-            *_, (_, condition) = references_of(before[old])
-            lost.setdefault(condition, {"a further condition"})
+        # A condition without dates may get some tomorrow. Another one may take its place.
+        conditions = _generated_members(old, "allOf", before)
+        dropped = {it for it in conditions if not is_generated(before.get(it))}.difference(of_file, offered)
+        added = of_file.intersection([new, *_generated_members(new, "allOf", after)]).difference(conditions)
+        for _, name in dropped if len(dropped) > len(added) else ():
+            lost.setdefault(name, {"a further condition"})
     if lost:
         names = ", ".join(f"{name} ({join_first_names(dates)})" for name, dates in sorted(lost.items()))
+        remedy = (
+            "offer it with --schedule, so that the cells decide" if offered else "add it with --schedule FILE"
+        )
         raise FivespotError(
-            f"the machines obey {names}, and the output lacks that; "
-            "give it as a further condition with --schedule FILE, or drop it with --overwrite"
+            f"the machines obey {names}, and the output lacks that; {remedy}, or drop it with --overwrite"
         )
 
 
-def _is_with_condition(key: Key, objects: Objects) -> bool:
-    return key[0] == COMPOSITE.name and key in objects and is_generated(objects[key])
+def is_generated_all_of(key: Key, objects: Objects) -> bool:
+    """Whether `init` has made this schedule to combine several."""
+    return bool(_generated_members(key, "allOf", objects))
+
+
+def _generated_members(key: Key, operator: str, objects: Objects) -> list[Key]:
+    body = objects.get(key)
+    return [*references_of(body)] if body and is_generated(body) and operator in body["spec"] else []
 
 
 def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
@@ -70,7 +87,7 @@ def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
 def schedules_to_keep(
     printed: Sequence[Manifest], before: Objects, offered: Collection[Key]
 ) -> list[Manifest]:
-    """Return the stored schedules that only switched-off machines follow, if an earlier output had them.
+    """Return the stored schedules that the `printed` objects follow but lack, if an earlier output had them.
 
     `offered` are the schedules of the user's file.
     """

@@ -1,65 +1,83 @@
-"""Give each machine the schedule that the columns working-hours, working-days and timezone describe.
+"""Read the schedule that the columns working-hours, working-days and timezone describe for each row.
 
 `columns` are those of the three that the sheet has, and that no option gives another meaning.
 """
 
 import functools
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Final
 
-from fivespot.cli.init.rules.columns import DAYS, HOUR_COLUMNS, HOURS, ZONE, program_entries
-from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Key, Manifest, Output, key_of, reference_to
-from fivespot.cli.init.rules.generated import (
-    NamedHours,
-    generated,
-    has_owner,
-    hours_outside,
-    hours_without_owner,
-    with_condition,
-)
-from fivespot.cli.init.rules.manifests import RowMachine, in_namespace
-from fivespot.cli.init.rules.pattern import with_value
+from fivespot.cli.init.rules.columns import DAYS, HOUR_COLUMNS, HOURS, ZONE
+from fivespot.cli.init.rules.generated import NamedHours, generated, hours_outside, hours_without_owner
+from fivespot.cli.init.rules.schedule_column import names_in_cell, problem_of_rows
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.stock_schedule import stock_name, stock_spec
-from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
-from fivespot.core.library.statements import grouped
-from fivespot.core.public.remarks import info
 from fivespot.core.schedule.line import DAY_SECONDS
 from fivespot.core.schedule.typed_hours import HOURS_FORMS, read_days, read_hours, read_zone
 from fivespot.core.schedule.working_week import working_week
-from fivespot.core.texts.phrases import join_in_order
+from fivespot.core.texts.phrases import join_first_names
 
 _USUAL_DAYS: Final = frozenset(range(5))
-_REJOIN_WITHOUT_OWNER: Final = "2h"
-"""A host that is always lent has no next window, which would end a hold."""
+_DAYS_WITHOUT_HOURS: Final = "the row has no hours for these days; write them, or empty this cell"
 
 
 def hours_of_rows(
-    sheet: Sheet, rows: Sequence[SheetRow], columns: Collection[str], zone: str | None
+    sheet: Sheet,
+    rows: Sequence[SheetRow],
+    columns: Collection[str],
+    *,
+    zone: str | None,
+    by: str | None,
+    days_off: Sequence[str],
 ) -> tuple[dict[int, NamedHours], list[Problem]]:
-    """Return the hours of each valid row by its line, and each refused cell. `zone` fills empty cells."""
+    """Return the hours of each valid row by its line, and the refused cells; equal ones are one problem.
+
+    `zone` fills empty cells. A row needs no hours if it names a schedule in the column `by`.
+    """
     problems = []
     if DAYS in columns and HOURS not in columns:
         remedy = "days alone do not say when the owner works; add a column working-hours"
         problems.append(sheet.column_problem(DAYS, remedy))
     if HOURS in columns and ZONE not in columns and zone is None:
-        remedy = "hours need a time zone; add a column timezone, or for one site --timezone AREA/CITY"
-        problems.append(sheet.column_problem(HOURS, remedy))
+        if any(HOURS in row.cells for row in rows):
+            remedy = "hours need a time zone; add a column timezone, or for one site --timezone AREA/CITY"
+            problems.append(sheet.column_problem(HOURS, remedy))
         zone = "UTC"  # to check the cells in this run
-    read = functools.cache(functools.partial(_hours_of_cells, default_zone=zone))
+    read = functools.cache(functools.partial(_hours_of_cells, default_zone=zone, days_off=days_off))
+    if_empty = f"it is empty; {HOURS_FORMS}" + (f"; or name a schedule in {sheet.heading(by)}" if by else "")
     hours = {}
+    refused_rows = defaultdict(list)
     for row in rows:
-        cells = (row.cells.get(it, "") if it in columns else None for it in HOUR_COLUMNS)
-        found, refused = read(*cells)
-        problems += (sheet.cell_problem(row, column, remedy) for column, remedy in refused.items())
+        found, refused = read(*(row.cells.get(it, "") if it in columns else None for it in HOUR_COLUMNS))
+        if HOURS in columns and HOURS not in row.cells:
+            found = None
+            if names_in_cell(row.cells.get(by or "", "")):
+                refused = {DAYS: _DAYS_WITHOUT_HOURS} if DAYS in columns and DAYS in row.cells else {}
+            else:
+                refused = {HOURS: if_empty} | refused
+        for column, remedy in refused.items():
+            refused_rows[column, row.cells.get(column), remedy].append(row)
         if found is not None:
             hours[row.line] = found
+    problems += (problem_of_rows(same, column, why, sheet) for (column, _, why), same in refused_rows.items())
     return hours, problems
 
 
+def require_one_zone_for_days_off(hours: Iterable[NamedHours]) -> None:
+    """Raise FivespotError if days off would apply in several zones: one site's holiday is another's work."""
+    zones = {member["spec"]["timezone"] for each in hours for member in each.members}
+    if len(zones) > 1:
+        raise FivespotError(
+            f"--days-off would apply in {join_first_names(zones, 10)}, whose holidays may differ; "
+            "run init for each site with its own days, and choose its rows with --only COLUMN=VALUE"
+        )
+
+
 def _hours_of_cells(
-    hours: str | None, days: str | None, zone: str | None, default_zone: str | None
+    hours: str | None, days: str | None, zone: str | None, default_zone: str | None, days_off: Sequence[str]
 ) -> tuple[NamedHours | None, dict[str, str]]:
     """Return the hours, or else the remedy for each refused column. None is a column that is absent."""
     refused = {}
@@ -77,8 +95,6 @@ def _hours_of_cells(
     weekdays = read(DAYS, days, read_days)
     named_days = frozenset[int]().union(*(shift.days for shift in shifts or ()))
     zone = read(ZONE, zone, read_zone) or default_zone
-    if hours == "":
-        refused[HOURS] = f"it is empty; {HOURS_FORMS}"
     if weekdays and named_days and weekdays != named_days:
         refused[DAYS] = "the cell of the hours names other days; empty this one"
     if zone is None:
@@ -94,43 +110,7 @@ def _hours_of_cells(
     ]
     if (week := working_week(spans)) is None:
         return None, {HOURS: "it leaves no time to lend; write # before the name to leave the row out"}
-    schedule, meaning = hours_outside(week, zone)
-    return NamedHours(schedule, meaning if weekdays or named_days else f"{meaning} (days not given)"), {}
-
-
-def with_hours(
-    row_machines: Sequence[RowMachine], hours: Mapping[int, NamedHours], *, has_condition: bool, rejoins: bool
-) -> Output:
-    """Return the machines with the schedules of their `hours`.
-
-    With `has_condition`, the schedule that a machine names so far has to be active, too. `rejoins` is false
-    for `--rejoin never`.
-    """
-    providers: dict[tuple[str | None, Key], Manifest] = {}
-    machines = []
-    for each in row_machines:
-        schedules = [hours[each.row.line].schedule]
-        if has_condition:
-            schedules.append(with_condition(schedules[0], each.machine["spec"]["schedule"]))
-        if (each.namespace, key_of(schedules[-1])) not in providers:
-            providers |= {(each.namespace, key_of(it)): it for it in in_namespace(schedules, each.namespace)}
-        machine = with_value(each.machine, "spec.schedule", reference_to(schedules[-1]))
-        machines.append(
-            machine if has_owner(machine) else _without_triggers(machine, each.row, rejoins=rejoins)
-        )
-    notes = [
-        info("HoursRead", "", f"{meaning}: {join_in_order([it.name for it in same], MAX_NAMES_PER_NOTE)}")
-        for meaning, same in grouped(row_machines, lambda it: hours[it.row.line].meaning).items()
-    ]
-    return Output(providers=[*providers.values()], machines=machines, notes=notes)
-
-
-def _without_triggers(machine: Manifest, row: SheetRow, *, rejoins: bool) -> Manifest:
-    """Return the machine with only the programs of its own row: the options describe an owner."""
-    spec = {key: value for key, value in machine["spec"].items() if key not in ("reclaim", "killIfCommands")}
-    if programs := program_entries(row.cells.get("programs", "")):
-        spec["killIfCommands"] = programs
-        if rejoins:
-            after = value_at(machine, "spec", "reclaim", "rejoinAfter")
-            spec["reclaim"] = {"rejoinAfter": after or _REJOIN_WITHOUT_OWNER}
-    return {**machine, "spec": spec}
+    named = hours_outside(week, zone, days_off)
+    return named if weekdays or named_days else named._replace(
+        meaning=f"{named.meaning} (days not given)"
+    ), {}

@@ -6,8 +6,9 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.init.rules.columns import HOST_SPEC_PATH
-from fivespot.cli.init.rules.existing import Key, Manifest, full_spec, with_dependencies
-from fivespot.cli.init.rules.generated import has_owner
+from fivespot.cli.init.rules.existing import Key, Manifest, full_spec, schedule_of, with_dependencies
+from fivespot.cli.init.rules.generated import NO_OWNER
+from fivespot.cli.init.rules.owners import owner_test
 from fivespot.cli.init.rules.portable import portable_manifest
 from fivespot.cli.init.rules.stock_schedule import STOCK_NAME, STOCK_TYPE
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
@@ -30,10 +31,19 @@ def own_namespace(schedule: Provider) -> str | None:
 
 @attrs.frozen
 class OfferedSchedules:
-    """The schedules in the `file` of `--schedule`."""
+    """The schedules of `--schedule`, by the name of their file or folder."""
 
-    file: str
-    providers: Sequence[Provider]
+    by_file: Mapping[str, Sequence[Provider]]
+
+    @property
+    def file(self) -> str:
+        """The names of the files, for a message."""
+        return " with ".join(self.by_file)
+
+    @property
+    def providers(self) -> list[Provider]:
+        """The schedules of all files."""
+        return [provider for providers in self.by_file.values() for provider in providers]
 
     @property
     def namespaces(self) -> set[str | None]:
@@ -51,6 +61,7 @@ class FleetPattern:
             There are none for the stock hours, and for `--schedule NAME`.
         others: the other machines of its file.
         offered: the schedules among which `--schedule-by` chooses.
+        conditions: without that option, a reference to the schedule of each `--schedule FILE`.
         adds_taint: whether the options and the file leave the lent taint to `defaults`.
         adds_rejoin: the same for the end of a hold.
     """
@@ -59,6 +70,7 @@ class FleetPattern:
     providers: tuple[Manifest, ...]
     others: tuple[Manifest, ...] = ()
     offered: OfferedSchedules | None = None
+    conditions: tuple[Manifest, ...] = ()
     adds_taint: bool = False
     adds_rejoin: bool = False
 
@@ -66,6 +78,16 @@ class FleetPattern:
     def is_plain(self) -> bool:
         """Whether the machines lend plain Nodes. Otherwise they join through Cluster API."""
         return bool(self.machine["spec"].get("node"))
+
+    @property
+    def schedules_of_files(self) -> Sequence[Manifest]:
+        """The schedules that the machines may follow, from `--schedule` or `--like`."""
+        return [it.body for it in self.offered.providers] if self.offered else self.providers
+
+    @property
+    def copies_of_conditions(self) -> Sequence[Manifest]:
+        """The schedules of the `conditions`, with their members, but without the composite of all."""
+        return self.providers[1:] if self.conditions[1:] else self.providers if self.conditions else ()
 
     @property
     def identity(self) -> tuple[str, str]:
@@ -128,7 +150,7 @@ def pattern_in(
     machines = [body for body in documents if body["kind"] == SCHEDULED_MACHINE.name]
     if not machines:
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
-    machine, *others = [*filter(has_owner, machines)] or machines
+    machine, *others = _with_owner(machines, [it.body for it in fleet.providers]) or machines
     is_plain = bool(machine["spec"].get("node"))
     if for_nodes is not None and for_nodes != is_plain:
         remedy = (
@@ -153,6 +175,13 @@ def pattern_in(
             "name the usual schedule there, or put another machine first"
         )
     return FleetPattern(portable_manifest(machine), tuple(providers), tuple(others))
+
+
+def _with_owner(machines: Sequence[Manifest], providers: Sequence[Manifest]) -> list[Manifest]:
+    if providers:
+        return [*filter(owner_test(providers), machines)]
+    # An export of only the machines has no other sign of a server than the name that `init` has given.
+    return [it for it in machines if not schedule_of(it)[1].startswith(NO_OWNER) or "reclaim" in it["spec"]]
 
 
 def schedules_with_members(

@@ -5,7 +5,11 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from fivespot.cli.init.rules.existing import Manifest
-from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, MACHINE_GROUP
+from fivespot.cli.shared.fleets.rules.appliers import FieldChange, tools_that_would_undo
+from fivespot.cli.shared.fleets.rules.apply_patch import last_applied
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.library.switches import SWITCHES
+from fivespot.core.names import CALENDAR_ANNOTATION, LAST_APPLIED, MACHINE_GROUP, ONLY_ANNOTATION
 
 _OF_TOOLS: Final = re.compile(
     r"(kustomize|helm)\.toolkit\.fluxcd\.io/(name|namespace|checksum)|(meta\.helm\.sh|applyset\.kubernetes\.io)/.*"
@@ -38,3 +42,31 @@ def unchanging_manifest(stored: Manifest) -> Manifest:
     # schedule on again after a user has disabled it.
     spec = {key: value for key, value in stored["spec"].items() if (key, value) != ("enabled", True)}
     return portable_manifest(stored) | {"spec": spec}
+
+
+def applied_manifest(stored: Manifest) -> dict[str, Any]:
+    """Return a manifest whose apply does not change a stored machine.
+
+    It has no field that only a patch has set, such as a kill switch: a later apply would remove that.
+    """
+    last = last_applied(stored)
+    manifest = portable_manifest(_applied_part(stored, last))
+    manifest["metadata"]["namespace"] = stored["metadata"]["namespace"]
+    annotations = stored["metadata"].get("annotations") or {}
+    for key in {ONLY_ANNOTATION, *(value_at(last, "metadata", "annotations") or ())} & annotations.keys():
+        manifest["metadata"].setdefault("annotations", {})[key] = annotations[key]
+    patched = [key for key in SWITCHES if not is_switch_applied(stored, key)]
+    return manifest | {"spec": {key: value for key, value in manifest["spec"].items() if key not in patched}}
+
+
+def is_switch_applied(stored: Manifest, field: str) -> bool:
+    """Whether the last manifest of a machine has set `killSwitch` or `enabled` to keep its host out."""
+    return bool(
+        tools_that_would_undo(stored, FieldChange(("spec", field), value=SWITCHES[field], manager=""))
+    )
+
+
+def _applied_part(stored: Any, applied: Any) -> Any:
+    if not isinstance(stored, Mapping) or not isinstance(applied, Mapping):
+        return stored
+    return {key: _applied_part(value, applied[key]) for key, value in stored.items() if key in applied}

@@ -10,7 +10,6 @@ from typing import Final
 
 from fivespot.cli.init.rules.columns import program_entries
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
-from fivespot.cli.init.rules.generated import has_owner
 from fivespot.cli.init.rules.node_notes import runs_windows
 from fivespot.cli.init.rules.pattern import with_value, without
 from fivespot.cli.init.rules.spelling import is_placeholder
@@ -62,10 +61,8 @@ def with_shared_programs(machine: Manifest, others: Sequence[Manifest]) -> Manif
 
 
 def lost_program_warnings(pattern: Manifest, copies: Iterable[Manifest]) -> list[Remark]:
-    """Return a warning if a cell or an option replaces programs of `--like` for a host with an owner."""
-    lost = {
-        entry for it in copies if has_owner(it) for entry in _programs(pattern) if entry not in _programs(it)
-    }
+    """Return a warning if a cell or an option replaces programs of `--like` for one of the `copies`."""
+    lost = {entry for it in copies for entry in _programs(pattern) if entry not in _programs(it)}
     text = f"the column programs or --program replaces these programs of --like: {join_first_names(lost, 20)}"
     return [warning("ProgramsReplaced", "", text)] if lost else []
 

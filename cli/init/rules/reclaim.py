@@ -5,7 +5,7 @@ from datetime import timedelta
 from typing import Any, Final
 
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, names_of
-from fivespot.cli.init.rules.generated import has_owner
+from fivespot.cli.init.rules.owners import owner_test
 from fivespot.cli.init.rules.pattern import with_value, without
 from fivespot.cli.init.rules.report import step
 from fivespot.core.api.duration import LIMIT_SECONDS, Duration
@@ -105,9 +105,10 @@ def puts_owner_first(machine: Manifest) -> bool:
     return needs_agent(machine) and _reclaim_spec(machine).get("ownerFirst") is not False
 
 
-def agent_notes(machines: Sequence[Manifest]) -> Iterator[Remark]:
+def agent_notes(machines: Sequence[Manifest], providers: Sequence[Manifest]) -> Iterator[Remark]:
     """Yield remarks on the node agent, and on how a reclaim ends."""
-    if unprotected := [it for it in machines if has_owner(it) and not needs_agent(it)]:
+    has_owner = owner_test(providers)
+    if unprotected := [it for it in machines if not needs_agent(it) and has_owner(it)]:
         names = join_first_names(names_of(unprotected), MAX_NAMES_PER_NOTE)
         text = f"these hosts stay lent if their owners use them at other hours: {names}"
         yield warning("OwnerUnprotected", "", text, f"give them programs, or add {UNLOCK.option}")

@@ -1,13 +1,14 @@
-"""`5spot init --schedule-by COLUMN`: the cell of each row names its schedule, among those of `--schedule`.
+"""`5spot init --schedule-by COLUMN`: the cell of each row names its schedules, among those of `--schedule`.
 
-A cell is only a name. It is never read as hours, and an empty one gets no default.
+A cell has only names, with semicolons between them. It is never read as hours, and an empty one gets no
+default.
 
 If the file's schedules all name the same namespace, or all name none, the machines of every namespace may
 follow them. Otherwise, as in an export of a cluster, each namespace has its own, and those that name none.
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Final
 
@@ -17,7 +18,7 @@ from fivespot.cli.init.rules.existing import Key, Manifest, Output, key_of, refe
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
-from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, own_namespace, with_value
+from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, own_namespace
 from fivespot.cli.init.rules.schedule_file import copies_of, copy_warnings, in_namespace_of_file
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
@@ -31,51 +32,71 @@ _MAX_KNOWN_NAMES: Final = 40
 
 
 def without_schedule(pattern: FleetPattern, schedules: OfferedSchedules) -> FleetPattern:
-    """Return the pattern for machines that will get their schedules from `assign_schedules`."""
+    """Return the pattern for machines that will get their schedules from `schedules_of_rows`."""
     first, *others = schedules.namespaces
     machine = pattern.machine if others else in_namespace_of_file(pattern.machine, first)
     return attrs.evolve(pattern, machine=machine, providers=(), offered=schedules)
 
 
-def assign_schedules(
-    row_machines: Sequence[RowMachine], column: str, schedules: OfferedSchedules, sheet: Sheet, now: datetime
-) -> tuple[Output, list[Problem]]:
-    """Give each machine the schedule that its row names in `column`; or else return the refused cells."""
-    providers: list[Manifest] = []
-    notes: list[Remark] = []
-    references: dict[int, Mapping[str, str]] = {}
+def names_in_cell(cell: str) -> list[str]:
+    """Return the names of a cell, as they are typed."""
+    return [name for each in cell.split(";") if (name := each.strip())]
+
+
+def schedules_of_rows(
+    row_machines: Sequence[RowMachine],
+    column: str,
+    schedules: OfferedSchedules,
+    sheet: Sheet,
+    now: datetime,
+    *,
+    may_be_empty: bool,
+) -> tuple[dict[int, list[Manifest]], Output, list[Problem]]:
+    """Return the references of each row's cell by line, the copies of these schedules, and refused cells."""
+    output = Output()
+    references: dict[int, list[Manifest]] = defaultdict(list)
     refused: dict[tuple[str, str], list[SheetRow]] = defaultdict(list)
+    typed = {row.line: names_in_cell(row.cells.get(column, "")) for row, _ in row_machines}
     for namespace, members in grouped(row_machines, lambda each: each.namespace).items():
         offered = _offered(schedules, namespace)
         composites = _composites_by_member(offered)
         candidates = _candidates_by_name(offered, composites)
+        followers_by_name = defaultdict(list)
+        for each in members:
+            for name in {*map(as_name, typed[each.row.line])} or ([] if may_be_empty else [""]):
+                followers_by_name[name].append(each)
         followed = []
-        by_name = grouped(members, lambda each: as_name(each.row.cells.get(column, "")))
-        for name, followers in sorted(by_name.items()):
+        for name, followers in sorted(followers_by_name.items()):
             if len(candidates.get(name, ())) != 1:
                 refused[name, _remedy(name, candidates, schedules, namespace)] += (it.row for it in followers)
                 continue
             (schedule,) = candidates[name]
             followed.append(schedule)
-            references |= {each.row.line: reference_to(schedule.body) for each in followers}
-            notes += _schedule_notes(schedule, followers, composites)
+            for each in followers:
+                references[each.row.line].append(reference_to(schedule.body))
+            alone = [each for each in followers if not typed[each.row.line][1:]]
+            output += Output(notes=[*_schedule_notes(schedule, followers, alone, composites)])
         if followed:
             copies, warnings = copies_of(followed, offered, now)
-            providers += in_namespace(copies, namespace)
-            notes += [*warnings, *copy_warnings(followed, namespace), *_member_notes(copies, followed)]
-    cells = [
-        (row, sheet.heading(column), row.cells[column]) for row, _ in row_machines if column in row.cells
-    ]
-    problems = [_problem(rows, column, why, sheet) for (_, why), rows in refused.items()]
+            notes = [*warnings, *copy_warnings(followed, namespace), *_member_notes(copies, followed)]
+            output += Output(providers=in_namespace(copies, namespace), notes=notes)
+    cells = [(row, sheet.heading(column), text) for row, _ in row_machines for text in typed[row.line]]
+    problems = [problem_of_rows(rows, column, why, sheet) for (_, why), rows in refused.items()]
     problems += collision_problems(cells, as_name, sheet.file, folded=with_plain_separators)
-    if problems:
-        return Output(), problems
+    notes = [*_cell_notes({text for _, _, text in cells}, schedules, output.providers)]
+    return references, output + Output(notes=notes), problems
+
+
+def _cell_notes(
+    texts: Collection[str], schedules: OfferedSchedules, copies: Sequence[Manifest]
+) -> Iterator[Remark]:
     # `London?` or `!London` may not mean london.
-    if marked := {repr(text) for _, _, text in cells if with_plain_separators(text) != as_name(text)}:
+    if marked := {repr(text) for text in texts if with_plain_separators(text) != as_name(text)}:
         text = f"these cells name a schedule without their marks: {join_first_names(marked, 10)}"
-        notes.append(note("ScheduleCellHasMarks", "", text))
-    machines = [with_value(machine, "spec.schedule", references[row.line]) for row, machine in row_machines]
-    return Output(machines=machines, providers=providers, notes=notes), []
+        yield note("ScheduleCellHasMarks", "", text)
+    if unused := {key_of(it.body) for it in schedules.providers}.difference(map(key_of, copies)):
+        names = join_first_names({name for _, name in unused}, _MAX_KNOWN_NAMES)
+        yield info("ScheduleNotFollowed", "", f"no lent row follows {names}")
 
 
 def _offered(schedules: OfferedSchedules, namespace: str | None) -> list[Provider]:
@@ -122,11 +143,12 @@ def _remedy(
     if len(named := schedules.namespaces) > 1:
         known += f" for namespace {namespace}" if namespace else " without a namespace"
         known += f"; its namespaces are {join_first_names([*filter(None, named)])}: see --namespace"
-    fault = "write the name of a schedule" if name else "it is empty; write the name of a schedule"
-    return f"{fault}; {schedules.file} has {known}"
+    fault = f"there is no schedule {name}" if name else "it is empty"
+    return f"{fault}; write the name of a schedule, or several with semicolons; {schedules.file} has {known}"
 
 
-def _problem(rows: Sequence[SheetRow], column: str, remedy: str, sheet: Sheet) -> Problem:
+def problem_of_rows(rows: Sequence[SheetRow], column: str, remedy: str, sheet: Sheet) -> Problem:
+    """Return one problem for the cells of several rows."""
     first, *others = sorted(rows, key=lambda row: row.line)
     if others:
         remedy = f"here and in {line_ranges([row.line for row in others])}, {remedy}"
@@ -141,13 +163,18 @@ def _member_notes(copies: Sequence[Manifest], followed: Sequence[Provider]) -> l
 
 
 def _schedule_notes(
-    schedule: Provider, followers: Sequence[RowMachine], composites: Mapping[Key, Sequence[str]]
+    schedule: Provider,
+    followers: Sequence[RowMachine],
+    alone: Sequence[RowMachine],
+    composites: Mapping[Key, Sequence[str]],
 ) -> Iterator[Remark]:
+    """`alone` are those of the `followers` whose cells name no other schedule."""
     name = schedule.name
     machines = join_in_order([each.name for each in followers], _MAX_MACHINES)
     count = count_with_noun(len(followers), "machine")
     text = f"the schedule {name} ({hours_text(schedule.body)}) has {count}: {machines}"
     yield info("ScheduleAssigned", name, text)
-    if names := join_first_names(composites.get((schedule.kind, name), ())):
+    if alone and (names := join_first_names(composites.get((schedule.kind, name), ()))):
+        machines = join_in_order([each.name for each in alone], _MAX_MACHINES)
         text = f"{name} alone decides when to lend {machines}, although it is a member of {names}"
         yield warning("MemberDecidesAlone", name, text, "if you mean a composite, write its name instead")

@@ -1,6 +1,6 @@
 """`5spot init --schedule FILE`: the output gets a copy of each schedule that the machines follow.
 
-They follow the file's one schedule that is no other's member, unless a `schedule_column` chooses.
+They follow each file's one schedule that is no other's member, unless a `schedule_column` chooses.
 """
 
 from collections.abc import Mapping, Sequence
@@ -12,15 +12,19 @@ from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
     SEVERAL_SCHEDULES_REMEDY,
     Manifest,
+    full_spec,
     reference_to,
     references_of,
 )
+from fivespot.cli.init.rules.generated import all_of
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
+    OfferedSchedules,
     default_pattern,
     own_namespace,
     schedules_with_members,
     with_value,
+    without,
 )
 from fivespot.cli.init.rules.portable import portable_manifest
 from fivespot.core.errors import FivespotError, InvalidSpec
@@ -46,20 +50,49 @@ def schedules_in(fleet: Fleet, file: str) -> list[Provider]:
     return providers
 
 
-def with_schedule_of_file(
-    pattern: FleetPattern, providers: Sequence[Provider], file: str, now: datetime
+def require_distinct_names(schedules: OfferedSchedules) -> None:
+    """Raise FivespotError if two files have different schedules of one name: an apply would keep only one."""
+    first: dict[tuple[str, str | None, str], tuple[str, Manifest]] = {}
+    for file, providers in schedules.by_file.items():
+        for each in providers:
+            key = (each.kind, own_namespace(each), each.name)
+            other_file, spec = first.setdefault(key, (file, full_spec(each.body)))
+            if spec != full_spec(each.body):
+                raise FivespotError(
+                    f"--schedule: {other_file} and {file} have different schedules {each.name}; rename one"
+                )
+
+
+def with_schedules_of_files(
+    pattern: FleetPattern, schedules: OfferedSchedules, now: datetime
 ) -> tuple[FleetPattern, list[Remark]]:
-    """Return the pattern with the one schedule of `file`, which has these `providers`, and remarks.
+    """Return the pattern whose machine follows the one schedule of each file, and remarks.
 
     Raises:
-        FivespotError: the file has no schedule that is no other's member, or several.
+        FivespotError: a file has no schedule that is no other's member, or several.
     """
-    schedule = _top_schedule(providers, file)
-    placed = in_namespace_of_file(pattern.machine, own_namespace(schedule))
-    machine = with_value(placed, "spec.schedule", reference_to(schedule.body))
-    copies, warnings = copies_of([schedule], providers, now)
-    warnings += copy_warnings([schedule], machine["metadata"].get("namespace"))
-    return attrs.evolve(pattern, machine=machine, providers=tuple(copies)), warnings
+    tops = [_top_schedule(providers, file) for file, providers in schedules.by_file.items()]
+    machine = in_namespace_of_file(pattern.machine, next(filter(None, map(own_namespace, tops)), None))
+    warnings = copy_warnings(tops, machine["metadata"].get("namespace"))
+    # All go into the machines' namespace.
+    by_file = {
+        file: [_moved(it, tops[0].namespace) for it in providers if it.namespace == top.namespace]
+        for top, (file, providers) in zip(tops, schedules.by_file.items(), strict=True)
+    }
+    require_distinct_names(moved := OfferedSchedules(by_file))
+    followed = {(it.name, it.kind): _moved(it, tops[0].namespace) for it in tops}
+    in_order = [followed[key] for key in sorted(followed)]
+    copies, lint_warnings = copies_of(in_order, moved.providers, now)
+    conditions = tuple(reference_to(it.body) for it in in_order)
+    providers = (all_of(conditions), *copies) if conditions[1:] else tuple(copies)
+    machine = with_value(machine, "spec.schedule", reference_to(providers[0]))
+    pattern = attrs.evolve(pattern, machine=machine, providers=providers, conditions=conditions)
+    return pattern, [*lint_warnings, *warnings]
+
+
+def _moved(provider: Provider, namespace: str) -> Provider:
+    body = {**provider.body, "metadata": without(provider.body["metadata"], "namespace")}
+    return attrs.evolve(provider, namespace=namespace, body=body)
 
 
 def in_namespace_of_file(machine: Manifest, namespace: str | None) -> Manifest:

@@ -20,8 +20,9 @@ from fivespot.cli.init.rules.existing import (
     label_of,
     reference_to,
     schedule_of,
+    with_dependencies,
 )
-from fivespot.cli.init.rules.generated import is_generated
+from fivespot.cli.init.rules.generated import is_of_columns
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.portable import unchanging_manifest
 from fivespot.cli.init.rules.spelling import as_name
@@ -103,7 +104,7 @@ def require_no_hours_replaced(wanted: Output, stored: Objects, *, is_stock: bool
         old = schedule_of(stored.get(key_of(machine), machine))
         if old == schedule_of(machine):
             continue
-        is_of_sheet = old in stored and is_generated(stored[old])
+        is_of_sheet = any(is_of_columns(stored.get(key)) for key in with_dependencies([old], stored))
         is_new_zone = names_zone and old in stored and has_stock_hours(stored[old])
         if (is_stock and not is_new_zone) or (is_of_sheet and not is_stock):
             moved.setdefault(old[1], []).append(machine["metadata"]["name"])

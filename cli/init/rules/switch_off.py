@@ -11,7 +11,7 @@ import json
 import shlex
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import attrs
 
@@ -20,11 +20,9 @@ from fivespot.cli.init.rules.column_lookup import caseless
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, Output, Stored, host_of, names_of
 from fivespot.cli.init.rules.manifests import RowMachine, commented_machines, unchosen_machine
 from fivespot.cli.init.rules.pattern import FleetPattern
-from fivespot.cli.init.rules.portable import portable_manifest
+from fivespot.cli.init.rules.portable import applied_manifest, is_switch_applied
 from fivespot.cli.init.rules.row_selection import Conditions, Selection, condition_key
 from fivespot.cli.init.rules.sheet import Sheet
-from fivespot.cli.shared.fleets.rules.appliers import FieldChange, tools_that_would_undo
-from fivespot.cli.shared.fleets.rules.apply_patch import last_applied
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Problem
@@ -136,22 +134,14 @@ def _is_chosen_by(record: Conditions, row: LeftOutRow) -> bool:
 def _disabled(stored: Manifest) -> Manifest:
     # The next yes removes each field that this manifest has and that one lacks. So print none that a patch
     # has set, such as a kill switch, or a person's own `enabled: false`.
-    manifest = portable_manifest(_applied_part(stored, last_applied(stored)))
-    manifest["metadata"]["namespace"] = stored["metadata"]["namespace"]
+    manifest = applied_manifest(stored)
     spec = {key: value for key, value in manifest["spec"].items() if key not in SWITCHES}
     return manifest | {"spec": spec if is_disabled_by_hand(stored) else spec | {"enabled": False}}
 
 
-def _applied_part(stored: Any, applied: Any) -> Any:
-    if not isinstance(stored, Mapping) or not isinstance(applied, Mapping):
-        return stored
-    return {key: _applied_part(value, applied[key]) for key, value in stored.items() if key in applied}
-
-
 def is_disabled_by_hand(stored: Manifest) -> bool:
     """Whether a stored machine has `enabled: false`, although its last manifest did not."""
-    enabling = FieldChange(("spec", "enabled"), value=True, manager="")
-    return stored["spec"].get("enabled") is False and not tools_that_would_undo(stored, enabling)
+    return stored["spec"].get("enabled") is False and not is_switch_applied(stored, "enabled")
 
 
 def _stays_lent(names: Sequence[str], namespace: str, flags: Sequence[str], *, is_chosen: bool) -> Remark:

@@ -7,7 +7,7 @@ import attrs
 import pytest
 
 from fivespot.cli.diff.rules.edits import HIDDEN, edited_fields
-from fivespot.cli.diff.rules.protection import compare_protection
+from fivespot.cli.shared.fleets.rules.protection import compare_protection
 from fivespot.core.api.codec import decode
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, Kind
 from fivespot.core.api.machine_spec import ReclaimPolicy, ScheduledMachineSpec

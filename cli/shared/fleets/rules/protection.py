@@ -43,12 +43,12 @@ def compare_protection(old: Fleet, new: Fleet) -> dict[str, tuple[Loss, ...]]:
         after = machine.view.spec
         if before is None or after is None or before == after:
             continue
-        if machine_losses := (*_longer_loans(before, after), *_other_losses(before, after)):
+        if machine_losses := (*longer_loans(before, after), *_other_losses(before, after)):
             losses[machine.key] = machine_losses
     return dict(sorted(losses.items()))
 
 
-def _longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
+def longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
     """Yield the edits after which the host may be lent at times when its owner had it."""
     yield from _lost_programs(old.kill_if_commands or (), new.kill_if_commands or ())
     for trigger in old.triggers:

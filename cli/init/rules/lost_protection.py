@@ -1,0 +1,86 @@
+"""Refuse a fleet in which a forgotten option or column would leave people without protection.
+
+`--overwrite` passes both rules. `wanted` has the manifests of one namespace, and `stored` its objects.
+"""
+
+from typing import Final
+
+from fivespot.cli.init.rules.existing import (
+    MAX_NAMES_PER_NOTE,
+    Manifest,
+    Objects,
+    Output,
+    key_of,
+    schedule_of,
+    spec_after_apply,
+)
+from fivespot.cli.init.rules.owners import Schedules, owner_test
+from fivespot.cli.init.rules.reclaim import away_for
+from fivespot.cli.shared.fleets.rules.protection import longer_loans
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.features import TRIGGERS, UNLOCK
+from fivespot.core.texts.phrases import join_first_names
+
+_PROGRAMS: Final = "spec.killIfCommands"
+
+
+def require_triggers_kept(wanted: Output, stored: Objects) -> None:
+    """Raise FivespotError if a stored machine with an owner would lose a trigger, or all its programs."""
+    remedies = {trigger.path: trigger.option for trigger in TRIGGERS} | {
+        _PROGRAMS: "--program, or their cells"
+    }
+    has_owner = owner_test(wanted.providers)
+    lost: dict[str, set[str]] = {}
+    for machine in wanted.machines:
+        if (old := stored.get(key_of(machine))) is not None and has_owner(machine):
+            for field in _removed_fields(old, machine) & remedies.keys():
+                lost.setdefault(field, set()).add(machine["metadata"]["name"])
+    if lost:
+        losses = "; ".join(
+            f"{field} from {join_first_names(names, MAX_NAMES_PER_NOTE)} (to keep it: {remedies[field]})"
+            for field, names in sorted(lost.items())
+        )
+        raise FivespotError(
+            f"an apply would remove what gives the owners their hosts back: {losses}. "
+            "If you mean that, add --overwrite for this run"
+        )
+
+
+def _removed_fields(stored: Manifest, machine: Manifest) -> set[str]:
+    """Return the fields that protect less after an apply, and are then empty."""
+    spec = spec_after_apply(machine, stored)
+    if all(spec.get(key) == stored["spec"].get(key) for key in ("reclaim", "killIfCommands")):
+        return set()  # as most machines are; this saves decoding them
+    old = read_machine(stored).spec
+    new = read_machine({**machine, "spec": spec}).spec
+    if old is None or new is None:
+        return set()
+    remaining = {trigger.path for trigger in new.triggers} | ({_PROGRAMS} if new.kill_if_commands else set())
+    return {loss.field for loss in longer_loans(old, new)} - remaining
+
+
+def require_more_than_a_freeze(wanted: Output, stored: Objects) -> None:
+    """Raise FivespotError if a host follows only a freeze, and so would be lent all day on other days.
+
+    That passes if the host waits until its owner is away, unless its stored machine has hours.
+    """
+    before = Schedules(stored)
+    after = Schedules({**stored, **{key_of(it): it for it in wanted.providers}})
+    refused = []
+    for machine in wanted.machines:
+        if after.is_lone_freeze(schedule_of(machine)):
+            old = stored.get(key_of(machine))
+            if away_for(machine) is None or (old is not None and before.has_hours(schedule_of(old))):
+                refused.append(machine)
+    if refused:
+        names = join_first_names([it["metadata"]["name"] for it in refused], MAX_NAMES_PER_NOTE)
+        may_wait = refused[0]["spec"].get("node") and away_for(refused[0]) is None
+        waiting = (
+            f" For new hosts, {UNLOCK.option} also keeps them out while people use them." if may_wait else ""
+        )
+        raise FivespotError(
+            f"{schedule_of(refused[0])[1]} closes only whole days, so on all others these hosts would be "
+            f"lent by day, too: {names}. Write their hours, or `no owner`, into a column working-hours; or "
+            f"give the lent hours as another --schedule FILE.{waiting} If you mean that, add --overwrite"
+        )
