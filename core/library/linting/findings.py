@@ -35,7 +35,7 @@ from fivespot.core.library.switches import switch_advice
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.public.remarks import Level, Remark, by_severity, note, warning
 from fivespot.core.schedule import lint_schedule
-from fivespot.core.schedule.calendar_end import end_warning
+from fivespot.core.schedule.calendar_end import end_warning, start_warning
 from fivespot.core.times.instant import require_aware
 
 _NO_TIMEZONE: Final = note.on_field(
@@ -101,9 +101,11 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Remark]:
             continue
         if provider.body["spec"].get("timezone") is None:
             yield about(provider, _NO_TIMEZONE)
-        ending = end_warning(provider.kind, provider.body, at, at) if at is not None else None
+        ending = end_warning(provider.kind, provider.body, at) if at is not None else None
         if ending is not None:
             yield about(provider, ending)
+        if at is not None and (beginning := start_warning(provider.body, at)):
+            yield about(provider, beginning)
         for remark in lint_schedule(provider.kind, provider.body["spec"], at=at):
             field = f"spec.{remark.field}" if remark.field else "spec"
             if ending is None or field != ending.field:

@@ -347,9 +347,35 @@ def test_only_a_desk_without_protection_gets_a_note(subtests: pytest.Subtests) -
             assert [it.level.value for it in found if it.code == UNPROTECTED] == ["note"] * noted
 
 
-def test_ended_timetable_is_not_advised_to_drop_its_end() -> None:
+def test_ended_timetable_is_not_advised_to_drop_its_end(subtests: pytest.Subtests) -> None:
     by_hand = windows("mon-sun 19:00 07:00", validThrough="2026-03-10")
-    generated = changed(by_hand, {"metadata.annotations": {CALENDAR_DAYS: "2026-01-05/2026-03-10"}})
-    for schedule, advice in ((by_hand, "remove validThrough"), (generated, "with later --years")):
+    stored = changed(by_hand, {"metadata.annotations": {CALENDAR_DAYS: "2026-01-05/2026-03-10"}})
+    unknown = {"spec.otherDaysUnknown": True}
+    from_today = "--years 2026-03-02/LAST-DAY"
+    for schedule, effect, advice in (
+        (by_hand, "never active", "remove validThrough"),
+        (changed(by_hand, unknown), "nothing, also under `not`", "write a later validThrough"),
+        (changed(stored, unknown), "nothing, also under `not`", from_today),
+        (stored, "under `not` it lends at all hours", from_today),
+        (changed(stored, {"spec.validThrough": ABSENT}), "no holidays or events", from_today),
+        (changed(stored, {**unknown, "spec.validThrough": "2026-03-08"}), "`not`", "up to 2026-03-10"),
+    ):
+        with subtests.test(effect=effect, advice=advice):
+            (found,) = findings(schedule)
+            assert found.code == "CalendarEnds"
+            assert (found.text.endswith(effect), found.remedy.endswith(advice)) == (True, True)
+
+
+def test_later_calendar_is_advised_to_begin_today() -> None:
+    """At `AT`, it is still 1 March in Toronto."""
+    days = {"validFrom": "2026-03-02", "validThrough": "2026-12-31", "otherDaysUnknown": True}
+    by_hand = windows("mon-sun 19:00 07:00", timezone="America/Toronto", **days)
+    generated = changed(by_hand, {"metadata.annotations": {CALENDAR_DAYS: "2026-03-02/2026-12-31"}})
+    for schedule, advice in (
+        (by_hand, "validFrom: 2026-03-01"),
+        (generated, "--years 2026-03-01/2026-12-31"),
+    ):
         (found,) = findings(schedule)
-        assert (found.code, found.remedy.endswith(advice)) == ("CalendarEnds", True)
+        assert (found.code, found.remedy.endswith(advice)) == ("CalendarBeginsLater", True)
+    assert findings(changed(by_hand, {"spec.validFrom": "2026-03-01"})) == []
+    assert findings(changed(by_hand, {"spec.otherDaysUnknown": ABSENT})) == []
