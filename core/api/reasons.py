@@ -408,6 +408,8 @@ WINDOW_OPEN: Final = _provider("WindowOpen", "a window, or an hour, of the sched
 WINDOW_CLOSED: Final = _provider("WindowClosed",
     "no window, or hour, is open; as an Event of any provider: its answer has become inactive")
 WINDOW_OPENED: Final = _provider("WindowOpened", "as an Event of any provider: its answer has become active")
+DAY_UNKNOWN: Final = _provider("DayUnknown",
+    "inactive, also under `not`: the day is outside those of a schedule with `otherDaysUnknown`")
 SESSION_OPEN: Final = _provider("SessionOpen",
     "a session or window of the schedule is open; with `5spot calendar --during closed`, the exchange is not")
 SESSION_CLOSED: Final = _provider("SessionClosed",

@@ -205,6 +205,18 @@ class _DatedSpec:
         ),
         remedy="write daysOfWeek and hoursOfDay, or windows",
     ),
+    Rule(
+        cel="!has(self.otherDaysUnknown) || !self.otherDaysUnknown "
+        "|| has(self.validFrom) || has(self.validThrough)",
+        holds=lambda value: (
+            not value.get("otherDaysUnknown")
+            or value.get("validFrom") is not None
+            or value.get("validThrough") is not None
+        ),
+        remedy="name the known days with validFrom or validThrough, or remove otherDaysUnknown",
+        states="if true, it needs validFrom or validThrough",
+        field="otherDaysUnknown",
+    ),
     _VALIDITY,
 )
 @attrs.frozen(kw_only=True)
@@ -219,7 +231,8 @@ class TimeBasedSpec(_DatedSpec):
         "Hours, such as 9-17. The last hour is included.", default=None, bounds=HOURS
     )
     other_days_unknown: bool | None = prop(
-        "true: the days outside validFrom and validThrough are unknown, so `not` lends nothing then, either.",
+        "true: the days outside validFrom to validThrough are unknown. No window reaches into them, and "
+        "`not` lends nothing then, either.",
         default=None,
     )
 

@@ -86,6 +86,8 @@ class Member:
         is_unconfirmed: whether its answer, or the lack of one, depends on an overdue provider.
         has_other_fault: whether it has no answer, for another cause than an overdue provider.
         query_awaited_until: the end of the wait, if its answer depends on a query's old one; else None.
+        unknown_days: a sentence for each calendar that does not know the day, if the answer depends on that.
+        known_days_edge: when the known days of itself, or of a calendar below it, next begin or end.
     """
 
     name: str
@@ -97,6 +99,8 @@ class Member:
     is_unconfirmed: bool = False
     has_other_fault: bool = False
     query_awaited_until: datetime | None = None
+    unknown_days: tuple[str, ...] = ()
+    known_days_edge: datetime | None = None
 
     @property
     def active(self) -> bool | None:
@@ -111,6 +115,12 @@ class Member:
         """Return the member without its answer, if that depends on a query's old one."""
         return self if self.query_awaited_until is None else self._as_unknown()
 
+    def if_negated(self) -> Member:
+        """Return the member as it counts under `not`: active on a day that it does not know."""
+        if not self.unknown_days:
+            return self
+        return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=True))
+
     def _as_unknown(self) -> Member:
         return attrs.evolve(self, verdict=attrs.evolve(self.verdict, active=None), abstains=False)
 
@@ -123,14 +133,14 @@ class Shared:
         nestings: the Nesting of each provider, by its label.
         predictions: the cached predictions, by the provider's label, the instant, and the options of the
             Forecast.
-        by_leaves: the answer that the leaves give for each composite, by its label. Empty it when the status
-            of a leaf changes.
+        by_leaves: the answer that the leaves give for each composite, by its label and by whether it is
+            negated. Empty it when the status of a leaf changes.
         now: the present time for which `predictions` and `by_leaves` were computed.
     """
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
-    predictions: dict[tuple[str, datetime, bool, bool, bool], Prediction] = attrs.field(factory=dict)
-    by_leaves: dict[str, Member] = attrs.field(factory=dict)
+    predictions: dict[tuple[str, datetime, bool, bool, bool, bool], Prediction] = attrs.field(factory=dict)
+    by_leaves: dict[tuple[str, bool], Member] = attrs.field(factory=dict)
     now: datetime | None = None
 
     def move_to(self, now: datetime) -> None:
@@ -183,6 +193,10 @@ class Outlook(Protocol):
 
     members: Members
     searches_past: bool
+    is_negated: bool
+
+    def negated(self) -> Outlook:
+        """Return the outlook for the member of a `not`."""
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return the referenced provider's answer at `at`."""

@@ -5,6 +5,10 @@ members that abstain on purpose: while a person edits an override, the calendar 
 
 Nested composites publish one after the other, so their statuses may show one leaf both before and after a
 change. A composite therefore computes the composites below it from their leaves.
+
+A calendar that does not know the day counts with the answer that lends less: as inactive, but as active if it
+is negated, which means under an odd number of `not`. So a composite is active only if it would be so whatever
+the calendar said (ADR/0083).
 """
 
 from collections.abc import Mapping, Sequence
@@ -68,16 +72,21 @@ class Composite:
     references: tuple[ScheduleReference, ...]
     query: None = None
 
+    @property
+    def _negates(self) -> bool:
+        return self.operator == "not"
+
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Combine the members' answers, and predict the next change."""
         members = inputs.members
         refusal = answer_if_badly_nested(self.references, members)
         if refusal is not None:
             return refusal
-        member_answers = [_answer_of(reference, members, now) for reference in self.references]
+        member_answers = [_answer_of(it, members, now, is_negated=self._negates) for it in self.references]
         outcome = self._combine(member_answers)
         # A dead provider causes no event, so wake when a member becomes overdue, and when that is reported.
         wake_times = [member.overdue_at for member in member_answers]
+        wake_times += [member.known_days_edge for member in member_answers]
         wake_times += [_reported_at(due_at) for member in member_answers for _, due_at in member.overdue]
         answer = self._resolved_answer(outcome, members, now) or self._unresolved_answer(outcome)
         overdue = self._overdue_members(member_answers, outcome, now)
@@ -93,9 +102,10 @@ class Composite:
             wake_at=min((at for at in (answer.wake_at, *wake_times) if at and at > now), default=None),
         )
 
-    def as_member(self, name: str, members: Members, now: datetime) -> Member:
+    def as_member(self, name: str, members: Members, now: datetime, *, is_negated: bool) -> Member:
         """Return the answer that the leaves give for this composite, whatever it has published so far."""
-        below = [_by_leaves(reference, members, now) for reference in self.references]
+        negates = is_negated != self._negates
+        below = [_by_leaves(reference, members, now, is_negated=negates) for reference in self.references]
         outcome = self._combine(below)
         overdue = self._overdue_members(below, outcome, now)
         is_unconfirmed = overdue.unconfirmed_since is not None
@@ -118,6 +128,8 @@ class Composite:
             is_unconfirmed=is_unconfirmed,
             has_other_fault=overdue.has_other_fault if is_unconfirmed else not verdict.resolved,
             query_awaited_until=self._query_awaited_until(below) if verdict.resolved else None,
+            unknown_days=_unknown_days(outcome),
+            known_days_edge=min(filter(None, (member.known_days_edge for member in below)), default=None),
         )
 
     def _query_awaited_until(self, members: Sequence[Member]) -> datetime | None:
@@ -143,7 +155,13 @@ class Composite:
     ) -> LogicAnswer | None:
         if outcome.active is None:
             return None
-        causes = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.deciding)
+        if unknown_days := _unknown_days(outcome):
+            reason = reasons.DAY_UNKNOWN
+            message = "; ".join(unknown_days[:_MAX_NAMED])
+        else:
+            reason = reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE
+            causes = ", ".join(messages.answer(it.name, bool(it.active)) for it in _causes(outcome))
+            message = f"{messages.answer(self.operator, outcome.active)}: {causes}"
         next_transition = Forecast(members, now, trusts_overdue=True).find_change_time(self, outcome.active)
         is_start = not outcome.active
         if next_transition and is_start and not self.predict(next_transition, Forecast(members, now)).active:
@@ -155,22 +173,24 @@ class Composite:
             lasts_until = announced.active_until(self, next_transition)
         return LogicAnswer(
             active=outcome.active,
-            reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
-            message=f"{messages.answer(self.operator, outcome.active)}: {causes}",
+            reason=reason,
+            message=message,
             next_transition=next_transition,
             lasts_until=lasts_until if lasts_until != next_transition else None,
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Combine the members' predicted answers at `at`."""
-        outcome = self._combine([forecast.predict(reference, at) for reference in self.references])
+        below = forecast.negated() if self._negates else forecast
+        outcome = self._combine([below.predict(reference, at) for reference in self.references])
         may_change_at = _first_possible_change(outcome, searches_past=forecast.searches_past)
         return Prediction(active=outcome.active, may_change_at=may_change_at, abstains=outcome.abstains)
 
     def deciding_members(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
         """Return `kind/name` of the members that decide `active`; none if they now give another answer."""
-        outcome = self._combine([read_member(reference, members, now) for reference in self.references])
-        return {member.name for member in outcome.deciding} if outcome.active is active else set()
+        published = [read_member(reference, members, now) for reference in self.references]
+        outcome = self._combine([member.if_negated() if self._negates else member for member in published])
+        return {member.name for member in _causes(outcome)} if outcome.active is active else set()
 
     def _combine[S: _MemberAnswer](self, answers: Sequence[S]) -> _Outcome[S]:
         if self.operator in ("allOf", "anyOf"):
@@ -199,13 +219,12 @@ class Composite:
         )
 
 
-def _answer_of(reference: ScheduleReference, members: Members, now: datetime) -> Member:
+def _answer_of(reference: ScheduleReference, members: Members, now: datetime, *, is_negated: bool) -> Member:
     """Return a direct member's answer. A stale composite gets the same grace period as other members."""
+    computed = _by_leaves(reference, members, now, is_negated=is_negated)
+    if not isinstance(members.logic_of(reference), Composite):
+        return computed
     published = read_member(reference, members, now)
-    is_composite = isinstance(members.logic_of(reference), Composite)
-    if not is_composite:
-        return published
-    computed = _by_leaves(reference, members, now)
     # A composite that awaits a query is late on purpose. Below a `not`, its answer still has to end a loan.
     if published.verdict.reason == reasons.PROVIDER_STALE and computed.query_awaited_until is None:
         return published
@@ -213,16 +232,28 @@ def _answer_of(reference: ScheduleReference, members: Members, now: datetime) ->
     return attrs.evolve(computed, overdue_at=overdue_at)
 
 
-def _by_leaves(reference: ScheduleReference, members: Members, now: datetime) -> Member:
+def _by_leaves(reference: ScheduleReference, members: Members, now: datetime, *, is_negated: bool) -> Member:
     """The caller has ruled out a cycle."""
     logic = members.logic_of(reference)
     if not isinstance(logic, Composite):
-        return read_member(reference, members, now)
+        member = read_member(reference, members, now)
+        return member.if_negated() if is_negated else member
     cache = members.shared_cache
     cache.move_to(now)
-    if reference.label not in cache.by_leaves:
-        cache.by_leaves[reference.label] = logic.as_member(reference.label, members, now)
-    return cache.by_leaves[reference.label]
+    key = (reference.label, is_negated)
+    if key not in cache.by_leaves:
+        cache.by_leaves[key] = logic.as_member(reference.label, members, now, is_negated=is_negated)
+    return cache.by_leaves[key]
+
+
+def _causes(outcome: _Outcome[Member]) -> tuple[Member, ...]:
+    """Return the deciding members. An unknown day is no cause if another member alone decides."""
+    knowing = tuple(member for member in outcome.deciding if not member.unknown_days)
+    return knowing if outcome.each_suffices and knowing else outcome.deciding
+
+
+def _unknown_days(outcome: _Outcome[Member]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(text for member in _causes(outcome) for text in member.unknown_days))
 
 
 def _why_unknown(member: Member) -> str:

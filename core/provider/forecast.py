@@ -36,6 +36,7 @@ class Forecast:
             unknown. Else it counts as lasting.
         trusts_overdue: True if the answer of a provider that has missed its announced change counts as
             lasting. Else it counts as unknown.
+        is_negated: True under an odd number of `not`, where a day that a calendar lacks counts as active.
     """
 
     members: Members
@@ -43,9 +44,14 @@ class Forecast:
     searches_past: bool = False
     only_announced: bool = False
     trusts_overdue: bool = False
+    is_negated: bool = False
 
     def __attrs_post_init__(self) -> None:
         self.members.shared_cache.move_to(self.now)
+
+    def negated(self) -> Forecast:
+        """Return the forecast for the member of a `not`."""
+        return attrs.evolve(self, is_negated=not self.is_negated)
 
     def find_change_time(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return when the present answer `active` changes; with `searches_past`, when it last changed.
@@ -112,7 +118,8 @@ class Forecast:
         It is computed from the provider's spec if possible, else from its published status. It is unknown if
         the references form a cycle or are nested too deeply.
         """
-        key = (reference.label, at, self.searches_past, self.only_announced, self.trusts_overdue)
+        options = (self.searches_past, self.only_announced, self.trusts_overdue, self.is_negated)
+        key = (reference.label, at, *options)
         cache = self.members.shared_cache.predictions
         if key not in cache:
             # Check the nesting first: a cycle or a deep chain would overflow the stack in `logic.predict`.
@@ -127,6 +134,8 @@ class Forecast:
         verdict = verdict_of(self.members.published_view_of(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)
+        if verdict.is_day_unknown and self.is_negated:
+            return Prediction(active=True)  # a status does not tell when the known days begin
         change_at = pending_change(verdict)
         if self.trusts_overdue and change_at is not None and add_clamped(change_at, STALE_GRACE) <= self.now:
             change_at = None

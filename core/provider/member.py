@@ -3,6 +3,9 @@
 Members do not publish at the same moment, so each gets a grace period after its announced time. After that it
 is overdue. One of 5-Spot's own kinds then has no answer. A third party may only estimate its changes, so its
 old answer counts again: that answer can end a loan, but is unconfirmed, and begins none (ADR/0078).
+
+The known days of a calendar may begin or end while it stays inactive, and it announces no such change. So
+its spec and the clock say whether it knows the day: its status may be late, or its provider may be dead.
 """
 
 from datetime import datetime
@@ -28,11 +31,28 @@ from fivespot.core.provider.answer import Member, Members
 from fivespot.core.provider.first_query import query_awaited_until
 from fivespot.core.provider.nesting import nesting_of
 from fivespot.core.provider.publish import stored_status
+from fivespot.core.provider.timed import Timed
 from fivespot.core.times.instant import add_clamped, format_instant
 
 
 def read_member(reference: ScheduleReference, members: Members, now: datetime) -> Member:
-    """Read what a member publishes."""
+    """Read what a member publishes, and whether it knows the day."""
+    member = _read_status(reference, members, now)
+    verdict = member.verdict
+    logic = members.logic_of(reference)
+    if not isinstance(logic, Timed) or logic.known is None:
+        return attrs.evolve(member, unknown_days=(verdict.message,)) if verdict.is_day_unknown else member
+    # The member's clock may be ahead of ours. Then it has closed for a day that has not begun here.
+    is_ahead = verdict.is_day_unknown and (verdict.last_transition or now) > now
+    lacks_day = verdict.active is False and (is_ahead or logic.lacks_day(now))
+    return attrs.evolve(
+        member,
+        unknown_days=(messages.knows_only(member.name, logic.known.text),) if lacks_day else (),
+        known_days_edge=logic.known.schedule.next_transition(now),
+    )
+
+
+def _read_status(reference: ScheduleReference, members: Members, now: datetime) -> Member:
     provider = members.published_view_of(reference)
     verdict = verdict_of(provider, reference)
     below = verdict.overdue_members

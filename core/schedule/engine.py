@@ -18,7 +18,7 @@ from fivespot.core.public.arguments import require_type
 from fivespot.core.schedule.line import Line
 from fivespot.core.schedule.local_timeline import compile_local_timeline
 from fivespot.core.schedule.offsets import OFFSET_SLACK_SECONDS, offsets
-from fivespot.core.schedule.spec import read_spec
+from fivespot.core.schedule.spec import ScheduleSpec, read_spec
 from fivespot.core.times.instant import (
     FIRST_SECOND,
     LAST_SECOND,
@@ -251,8 +251,12 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
 
 def read_schedule(kind: str, spec: object) -> Schedule:
     """Compile the spec of a user's object. InvalidSpec is the only error, whatever `spec` is."""
-    checked = read_spec(kind, spec)
-    return Schedule(checked.timezone, compile_local_timeline(checked))
+    return schedule_of(read_spec(kind, spec))
+
+
+def schedule_of(spec: ScheduleSpec) -> Schedule:
+    """Compile a spec that `read_spec` has checked."""
+    return Schedule(spec.timezone, compile_local_timeline(spec))
 
 
 def _clamped_seconds(at: datetime, name: str = "at") -> int:

@@ -201,3 +201,26 @@ def test_restart_with_a_slow_list_rewrites_no_composite() -> None:
                 assert server.world.store.get(COMPOSITES, (NAMESPACE, "outer")) == before
 
     run_virtually(story)
+
+
+def test_last_known_midnight_ends_a_nested_not() -> None:
+    """The calendar stays inactive, and its status cannot be written, so no event wakes the composites."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with fake_api(now=clock.now) as server:
+            install(server)
+            fleet = Fleet(server)
+            midnight = clock.now().replace(hour=0, minute=0, second=0, microsecond=0) + timedelta(days=1)
+            days = {"validThrough": clock.now().date().isoformat(), "otherDaysUnknown": True}
+            fleet.create(SCHEDULES, builders.provider("TimeBasedSpotSchedule", "exams", windows=[], **days))
+            fleet.composite("free", "not", ("TimeBasedSpotSchedule", "exams"))
+            fleet.composite("top", "allOf", ("CompositeSpotSchedule", "free"))
+            async with working(server, clock):
+                await fleet.until(COMPOSITES, "top", True, "MembersActive")
+                await asyncio.sleep((midnight - clock.now()).total_seconds() - 1)
+                server.faults.add(Answer(403, "Forbidden"), times=None, verb="patch", resource=SCHEDULES)
+                await asyncio.sleep(3)
+                assert fleet.says(SCHEDULES, "exams") == (False, "WindowClosed")
+                assert fleet.says(COMPOSITES, "top") == (False, "DayUnknown")
+
+    run_virtually(story)

@@ -113,6 +113,15 @@ def test_changed_member_changes_its_composites(world: World) -> None:
     assert "CompositeSpotSchedule/both is inactive" in ready(found)["message"]
 
 
+def test_ended_calendar_lends_nothing_under_not(world: World) -> None:
+    ended = builders.changed(always("classes", active=False), {"spec.validThrough": "2026-01-31"})
+    world.apply(ended, composite("free", "not", ("TimeBasedSpotSchedule", "classes")))
+    says(world, "css", "free", answer=True, reason="MembersActive")
+    world.patch(NAMESPACE, "timebasedspotschedule", "classes", {"spec": {"otherDaysUnknown": True}})
+    found = says(world, "css", "free", answer=False, reason="DayUnknown")
+    assert "TimeBasedSpotSchedule/classes knows only the days through 2026-01-31" in ready(found)["message"]
+
+
 def test_deleted_member_has_no_answer_until_it_returns(world: World) -> None:
     world.apply(manual("there", active=True), composite("on-it", "allOf", ("ManualSpotSchedule", "there")))
     says(world, "css", "on-it", answer=True, reason="MembersActive")

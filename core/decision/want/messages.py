@@ -62,6 +62,10 @@ def answer(provider: str, active: bool) -> str:  # noqa: FBT001 - a value, not a
     return f"{provider} is {'active' if active else 'inactive'}"
 
 
+def knows_only(provider: str, days: str) -> str:
+    return f"{provider} knows only the days {days} (to lend on other days, renew it)"
+
+
 def provider_not_served(kind: str) -> str:
     return f"the API server does not serve the kind {kind}: install its CRD"
 

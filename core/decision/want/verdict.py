@@ -43,6 +43,7 @@ class Verdict:
         stale_since: when the answer was first seen to be stale; None unless staleness is the only fault.
         generation: the `metadata.generation` of the provider.
         overdue_members: the members of a composite that have missed a change which they announced.
+        is_day_unknown: whether it is inactive only because a calendar does not know the day.
     """
 
     active: bool | None
@@ -54,6 +55,7 @@ class Verdict:
     stale_since: datetime | None = None
     generation: int = 0
     overdue_members: OverdueMembers = NONE_OVERDUE
+    is_day_unknown: bool = False
 
     __repr__ = short_repr()
 
@@ -104,10 +106,12 @@ def _verdict_of_status(provider: ProviderView, name: str) -> Verdict:
     if provider.stale:
         text = messages.provider_stale(name, status["observedGeneration"], provider.generation)
         return _no_answer(reasons.PROVIDER_STALE, text, provider.stale_since)
+    unknown_day = None if active else _why_day_unknown(status)
     return Verdict(
         active=active,
         reason=reasons.RESOLVED,
-        message=messages.answer(name, active),
+        message=": ".join(filter(None, (messages.answer(name, active), unknown_day))),
+        is_day_unknown=unknown_day is not None,
         next_transition=instant_or_none(status.get("nextTransitionTime")),
         last_transition=instant_or_none(status.get("lastTransitionTime")),
         active_until=instant_or_none(status.get("activeAtLeastUntil")) if active else None,
@@ -129,6 +133,15 @@ def _why_not_ready(status: Mapping[str, Any]) -> str | None:
         if isinstance(entry, Mapping) and entry.get("type") == "Ready" and entry.get("status") != "True":
             detail = " ".join(str(entry[key]) for key in ("reason", "message") if entry.get(key))
             return one_line(detail, _MAX_QUOTED_CHARACTERS)
+    return None
+
+
+def _why_day_unknown(status: Mapping[str, Any]) -> str | None:
+    """Return the message of Ready, which names the calendar's days, if its reason is DayUnknown."""
+    for entry in status.get("conditions") or ():
+        is_ready = isinstance(entry, Mapping) and entry.get("type") == reasons.READY
+        if is_ready and entry.get("reason") == reasons.DAY_UNKNOWN:
+            return one_line(str(entry.get("message") or ""), _MAX_QUOTED_CHARACTERS)
     return None
 
 

@@ -84,6 +84,20 @@ TIME_BASED.refuses(
 )
 TIME_BASED.accepts("enabled", "spec.enabled", True, False, None)
 TIME_BASED.refuses("enabled that is no boolean", "spec.enabled", "true", 1)
+for _end in ("spec.validFrom", "spec.validThrough"):
+    TIME_BASED.accepts(f"unknown days with {_end}", "spec.otherDaysUnknown", True, also={_end: "2026-03-02"})
+TIME_BASED.accepts("no unknown days", "spec.otherDaysUnknown", False, None)
+TIME_BASED.refuses("unknown days without dates", "spec.otherDaysUnknown", True)
+TIME_BASED.refuses(
+    "otherDaysUnknown that is no boolean",
+    "spec.otherDaysUnknown",
+    "true",
+    1,
+    also={"spec.validFrom": "2026-03-02"},
+)
+CAPITAL_MARKETS.refuses(
+    "an exchange has no unknown days", "spec.otherDaysUnknown", True, also={"spec.validFrom": "2026-03-02"}
+)
 TIME_BASED.refuses("fields of the other kind", "spec.sessions", [])
 TIME_BASED.refuses("early closes belong to the other kind", "spec.earlyCloses", [])
 

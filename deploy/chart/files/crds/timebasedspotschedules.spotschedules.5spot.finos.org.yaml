@@ -213,11 +213,14 @@ spec:
                   maxLength: 256
                 maxItems: 100
               otherDaysUnknown:
-                description: 'true: the days outside validFrom and validThrough are unknown, so `not` lends nothing then, either.'
+                description: 'true: the days outside validFrom to validThrough are unknown. No window reaches into them, and `not` lends nothing then, either.'
                 type: boolean
             x-kubernetes-validations:
             - rule: has(self.windows) || (has(self.daysOfWeek) && has(self.hoursOfDay))
               message: write daysOfWeek and hoursOfDay, or windows
+            - rule: '!has(self.otherDaysUnknown) || !self.otherDaysUnknown || has(self.validFrom) || has(self.validThrough)'
+              message: name the known days with validFrom or validThrough, or remove otherDaysUnknown
+              fieldPath: .otherDaysUnknown
             - rule: '!has(self.validFrom) || !has(self.validThrough) || self.validFrom <= self.validThrough'
               message: validFrom must not be after validThrough
               fieldPath: .validFrom
