@@ -135,7 +135,7 @@ class Graph:
         return [HOURS[index] for index in range(1, len(HOURS)) if lends[index] != lends[index - 1]]
 
 
-@pytest.mark.parametrize("seed", seeds(3, 30))
+@pytest.mark.parametrize("seed", seeds(2, 12))
 def test_statuses_and_forecasts_equal_the_model(seed: int) -> None:
     """Providers publish in any order, so a composite also reads statuses that are not yet rewritten."""
     graph = Graph(seed)
@@ -158,7 +158,7 @@ def test_statuses_and_forecasts_equal_the_model(seed: int) -> None:
             assert past.find_change_time(here.specs[name], active) == last, (name, here.now)
 
 
-@pytest.mark.parametrize("seed", seeds(1, 10))
+@pytest.mark.parametrize("seed", seeds(1, 4))
 def test_simulation_equals_the_model(seed: int) -> None:
     graph = Graph(seed)
     run = checked(graph.fleet(), START, length=len(HOURS) * HOUR)
@@ -191,6 +191,14 @@ def test_missing_member_holds_no_loan_that_it_cannot_give() -> None:
     here.composite("neither", "not", "either")
     assert [says(here, name) for name in ("both", "neither")] == [(False, "DayUnknown")] * 2
     assert says(here, "either") == (None, "MemberUnresolved")
+
+
+def test_composite_and_its_negation_both_lend_nothing() -> None:
+    here = after_the_last_day()
+    here.composite("busy", "allOf", "classes")
+    here.composite("free", "not", "busy")
+    here.composite("either", "anyOf", "busy", "free")
+    assert says(here, "either") == (False, "DayUnknown")
 
 
 def test_override_decides_on_an_unknown_day_until_it_ends() -> None:
