@@ -55,7 +55,7 @@ def test_lent_hours_are_those_of_a_plain_model(tmp_path):
 
 
 def test_sheet_of_the_manual_needs_few_words(tmp_path):
-    (sheet,) = sections.blocks("fleet.md", "One sheet for the whole fleet", "csv")
+    (sheet,) = sections.blocks("fleet.md", "A host that says no", "csv")
     ended = of_sheet(tmp_path, sheet, "--only=On farm?=yes", "--on-unlock")
     assert followed(ended) == {"waw-1": "outside-mon-thu-0900-1800-europe-warsaw", "render-1": "no-owner"}
     assert sum(len(line.split()) for line in ended.err.splitlines() if not line.startswith("kubectl")) < 100

@@ -156,10 +156,13 @@ def test_commands_run_or_at_least_parse(page, tmp_path, monkeypatch):
     Path("fleet").mkdir()
     Path("fleet/fleet.yaml").symlink_to(tmp_path / "fleet.yaml")
     sheets = blocks((ROOT / "docs" / "fleet.md").read_text(), "csv")
-    for name, sheet in zip(("desks.csv", "nodes.csv", "hosts.csv"), sheets, strict=True):
+    for name, sheet in zip(("lab.csv", "desks.csv", "hosts.csv"), sheets, strict=True):
         Path(name).write_text(sheet)
     Path("freeze.yaml").write_text(*blocks((ROOT / "docs" / "fleet.md").read_text(), "yaml"))
-    Path("hours.yaml").write_text(yaml.safe_dump_all(nights(name=name) for name in ("london", "new-york")))
+    Path("schedules").mkdir()
+    Path("schedules/all.yaml").write_text(
+        yaml.safe_dump_all(nights(name=name) for name in ("g12", "no-exam"))
+    )
     targets = re.findall(r"^([\w-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
     for (program, *words), output in simple_commands(page):
         if program == "make":

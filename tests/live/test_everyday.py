@@ -103,62 +103,81 @@ class Lab:
         assert created == set(new)
         assert {key for key in changed if key.partition(":")[0] not in created} == set(fields)
 
-    def is_offered(self, day: date, time: str) -> bool:
+    def is_offered(self, name: str, day: date, time: str) -> bool:
         export = "kubectl get fivespot -o yaml"
-        said = self.trial.type(f"{export} | 5spot explain desk-01 -f - --at {day}T{time}")
-        return "CompositeSpotSchedule/lab: Active" in said
+        said = self.trial.type(f"{export} | 5spot explain {name} -f - --at {day}T{time}")
+        return f"/{self.followed(name)}: Active" in said
+
+    def followed(self, name: str) -> str:
+        return self.trial.plane.get("sm", name)["spec"]["schedule"]["name"]
+
+    def apply(self) -> None:
+        self.trial.type("sh fleet.sh | kubectl apply -f -")
+
+    def export(self, file: str, *events: tuple[str, ...]) -> None:
+        lines = (line for it in events for line in ("BEGIN:VEVENT", f"UID:{it[0][-15:]}", *it, "END:VEVENT"))
+        (self.trial.folder / file).write_text("\n".join(("BEGIN:VCALENDAR", *lines, "END:VCALENDAR", "")))
 
 
-def timetable(weeks: int) -> str:
-    """Return a class on each Monday from 19:00 to 21:00, from two weeks before the exams on."""
-    start = f"DTSTART;TZID=Europe/Berlin:{MONDAY - timedelta(weeks=2):%Y%m%d}T190000"
-    lines = ("UID:1", "SUMMARY:Numerics", start, "DURATION:PT2H", f"RRULE:FREQ=WEEKLY;COUNT={weeks}")
-    return "\n".join(("BEGIN:VCALENDAR", "BEGIN:VEVENT", *lines, "END:VEVENT", "END:VCALENDAR", ""))
+def classes(first: date) -> list[tuple[str, ...]]:
+    """Return ten weekly classes in each of two rooms: from 19:00 to 21:00 in A101, and at 14:00 in A102."""
+    rule = ("DURATION:PT2H", "RRULE:FREQ=WEEKLY;COUNT=10")
+    start = f"DTSTART;TZID=Europe/Berlin:{first:%Y%m%d}"
+    return [(f"{start}T190000", *rule, "LOCATION:A101"), (f"{start}T140000", *rule, "LOCATION:A102")]
 
 
 def first_day(lab: Lab) -> None:
-    """Write the page's two files for 30 hosts, and apply them. One host gets a kill switch."""
+    """Write the page's files for 30 hosts, and apply them. One host gets a kill switch."""
     text, folder = (ROOT / "docs" / PAGE).read_text(), lab.trial.folder
-    rows = [f"{name},{'a101' if name in ROOM else 'b202'},\n" for name in DESKS[2:]]
+    rows = [f"{name},{'a101,,a101' if name in ROOM else 'b202,9:00-17:30,'},\n" for name in DESKS[2:]]
     (folder / "lab.csv").write_text("".join([*pages.blocks(text, "csv"), *rows]))
     (folder / "fleet.sh").write_text(*pages.blocks(text, "sh"))
     lab.add_nodes(DESKS)
     lab.trial.type(TRIAL)
     lab.trial.plane.wait_for_definitions()
     lab.trial.type(*sections.commands("installing.md", "As a systemd service", without="pip install"))
-    lab.trial.type("sh fleet.sh 2>advice | kubectl apply -f -", "tail -n 1 advice | sh")
+    lab.export("spring.ics", *classes(MONDAY - timedelta(weeks=2)))
+    lab.type("Follow a timetable")
+    lab.trial.type("sh fleet.sh 2>advice >/dev/null", "tail -n 1 advice | sh")
     lab.trial.type("5spot kill-switch desk-05")
+    offered = [lab.is_offered("desk-01", MONDAY, time) for time in ("14:30", "18:40", "18:50", "21:00")]
+    assert offered == [True, True, False, True]
 
 
-def several_timetables(lab: Lab) -> None:
-    """Give the room b202 its own timetable, and renew it."""
-    folder = lab.trial.folder
-    header, *rows = (folder / "lab.csv").read_text().splitlines()
-    rows = [f"{row},{'b202' if ',b202,' in row else 'lab'}" for row in rows]
-    (folder / "lab.csv").write_text("\n".join([f"{header},hours", *rows]))
-    lab.trial.type("mkdir schedules", "mv exams.yaml schedules")
-    lab.edit("fleet.sh", "--schedule lab", "--schedule ./schedules --schedule-by hours")
-    (folder / "b202.ics").write_text(timetable(weeks=10))
-    with lab.changes(*(f"{name}: schedule" for name in (*DESKS[1::2], "desk-31")), new=("b202",)):
-        lab.type("Several timetables")
-    (folder / "b202.ics").write_text(timetable(weeks=11))
-    with lab.changes(*(f"b202: {it}" for it in RENEWED)):
-        lab.type("Several timetables")
-    with lab.changes():
-        lab.trial.type("sh fleet.sh | kubectl apply -f -")
+def the_term(lab: Lab) -> None:
+    """Import the next term, add exams and days off, and move hosts; all without --overwrite."""
+    summer = MONDAY + timedelta(weeks=10)
+    assert not lab.is_offered("desk-01", summer, "10:00")
+    lab.export("summer.ics", *classes(summer))
+    with lab.changes(*(f"a101: {it}" for it in RENEWED)):
+        lab.type("Next term")
+    days = [(summer, "10:00"), (summer, "20:00"), (MONDAY, "20:00")]
+    assert [lab.is_offered("desk-01", *it) for it in days] == [True, False, False]
+
+    lab.export("exams.ics", (f"DTSTART;VALUE=DATE:{MONDAY:%Y%m%d}", "DURATION:P5D"))
+    sheet = lab.trial.folder / "lab.csv"
+    sheet.write_text(sheet.read_text().replace(",,a101,", ",,a101; no-exam,"))
+    with lab.changes(*(f"{name}: schedule" for name in ROOM), new=("no-exam", "a101-and-no-exam")):
+        lab.type("An exam week", {"--years 2027": f"--years {TODAY.year}-{TODAY.year + 1}"})
+    offered = [lab.is_offered("desk-01", MONDAY + timedelta(days=days), "14:00") for days in (-1, 0, 1, 5)]
+    assert offered == [True, False, False, True]
+
+    other_room = sections.command(PAGE, "Next term", "calendar").replace("101", "102")
+    lab.trial.type(other_room)
+    lab.edit("lab.csv", "desk-01,a101,,a101; no-exam", "desk-01,a101,,a102")
+    lab.edit("lab.csv", "desk-02,b202,9:00-17:30,", "desk-02,b202,,a101; no-exam")
+    with lab.changes("desk-01: schedule", "desk-02: schedule", new=("a102",)):
+        lab.apply()
+
+    lab.edit("fleet.sh", "--on-unlock", f"--on-unlock --days-off {MONDAY}")
+    lab.apply()
+    assert [lab.is_offered("desk-04", MONDAY + timedelta(days=it), "12:00") for it in (0, 1)] == [True, False]
 
 
 def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost, tools: Path) -> None:
     lab = Lab(trial, tools.parents[1] / "ansible/bin")
     first_day(lab)
     port = check_metrics(trial, server)
-
-    (trial.folder / "room.ics").write_text(timetable(weeks=12))
-    (trial.folder / "exams.yaml").write_text(*sections.blocks(PAGE, "Follow a timetable", "yaml"))
-    lab.edit("fleet.sh", "--on-unlock", "--on-unlock --schedule lab")
-    with lab.changes(*(f"{name}: schedule" for name in DESKS), new=("timetable", "no-exam", "lab")):
-        lab.type("Follow a timetable")
-    assert [lab.is_offered(MONDAY, time) for time in ("18:40", "18:50", "21:00")] == [True, False, True]
 
     lab.edit("fleet.sh", "MATLAB", "MATLAB --program rstudio")
     with lab.changes(*(f"{name}: killIfCommands" for name in DESKS)):
@@ -169,21 +188,11 @@ def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost
         assert "15 machines" in lab.type("Select hosts by label")[0]
 
     lab.add_nodes(["desk-31"])
-    lab.edit("lab.csv", "desk-30,", "desk-31,b202,\ndesk-30,")
+    lab.edit("lab.csv", "desk-30,", "desk-31,b202,9:00-17:30,,\ndesk-30,")
     with lab.changes("node/desk-31: consent", new=("desk-31",)):
         assert "hosts (1):" in lab.type("Add or remove a host")[-1]
 
-    lab.edit("exams.yaml", "holidays: []", f'holidays: ["{MONDAY}/{MONDAY + timedelta(days=4)}"]')
-    with lab.changes("no-exam: holidays"):
-        assert "spec.holidays" in lab.type("An exam week", {"2027-02-08": str(MONDAY)})[0]
-    offered = [lab.is_offered(MONDAY + timedelta(days=days), "14:00") for days in (-1, 0, 1, 5)]
-    assert offered == [True, False, False, True]
-
-    (trial.folder / "room.ics").write_text(timetable(weeks=14))
-    with lab.changes(*(f"timetable: {it}" for it in RENEWED)):
-        lab.type("Follow a timetable")
-
-    several_timetables(lab)
+    the_term(lab)
 
     wait_until(
         lambda: "desk-31" in trial.type("5spot history"),

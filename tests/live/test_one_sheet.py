@@ -1,6 +1,6 @@
-"""The sheet and the freeze of docs/fleet.md, with a real API server and controller.
+"""The sheet of several sites and the freeze of docs/fleet.md, with a real API server and controller.
 
-The Nodes have no kubelets and no agents, so the machines get no programs and no trigger.
+The Nodes have no kubelets and no agents, so the machines get no trigger.
 """
 
 import json
@@ -21,7 +21,7 @@ __all__ = ["trial"]
 
 pytestmark = pytest.mark.ci(0)
 
-SECTION = ("fleet.md", "One sheet for the whole fleet")
+SECTION = ("fleet.md", "A host that says no")
 HOSTS = ("waw-1", "mtl-1", "render-1")
 
 
@@ -67,7 +67,7 @@ def test_hosts_of_one_sheet_open_at_their_own_hours(trial: Trial) -> None:
     trial.type(TRIAL)
     trial.plane.wait_for_definitions()
     (sheet,) = sections.blocks(*SECTION, "csv")
-    (trial.folder / "desks.csv").write_text(re.sub('"Nuke, Maya"|Houdini', "", sheet))
+    (trial.folder / "desks.csv").write_text(sheet)
     (trial.folder / "freeze.yaml").write_text(*sections.blocks("fleet.md", "Add a freeze", "yaml"))
     # Both owners have the same local hours, which are now in Montreal, and over in Warsaw.
     hours = hours_around_now("America/Toronto")
