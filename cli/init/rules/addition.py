@@ -47,7 +47,7 @@ def only_new_objects(
             raise FivespotError(f"{why}. Or {remedy}")
     by_host = grouped(stored.machines, host_of)
     machines = []
-    kept = []
+    kept: list[Manifest] = []
     reasons = {}
     for machine in wanted.machines:
         node = nodes[host_of(machine)]

@@ -35,7 +35,7 @@ def with_all_schedules(
         FivespotError: two different schedules would have one name.
     """
     providers = {(it["metadata"].get("namespace"), key_of(it)): it for it in copies}
-    machines = []
+    machines: list[Manifest] = []
     for each in row_machines:
         named = hours.get(each.row.line)
         made = [*named.members, named.schedule] if named else []
