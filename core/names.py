@@ -82,6 +82,8 @@ CALENDAR_DAYS: Final = f"{MACHINE_GROUP}/calendar-days"
 """First and last day, `2026-01-01/2027-12-31`."""
 CALENDAR_DURING: Final = f"{MACHINE_GROUP}/calendar-during"
 """`closed` or `open` during the calendar's events; absent if the schedule is open in sessions."""
+CALENDAR_LOCATION: Final = f"{MACHINE_GROUP}/calendar-location"
+"""The room whose events count; absent if all events do."""
 CALENDAR_MARGINS: Final = f"{MACHINE_GROUP}/calendar-margins"
 """Minutes before and after each session or event, `90m/120m`; absent if there are none."""
 

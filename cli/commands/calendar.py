@@ -1,6 +1,6 @@
-"""`5spot calendar`: print the manifest of an exchange or a file, or compare one with its source."""
+"""`5spot calendar`: print the manifest of an exchange or of files, or compare one with its source."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from datetime import timedelta
 from pathlib import Path
@@ -11,11 +11,12 @@ import click
 
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendar.check import compare_manifest
-from fivespot.cli.shared.calendars.ics import OptionMissing
 from fivespot.cli.shared.calendars.remarks import attached_remarks
+from fivespot.cli.shared.calendars.rules.arguments import OptionMissing
 from fivespot.cli.shared.calendars.rules.conversion import Conversion
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, is_whole_years, read_days
+from fivespot.cli.shared.calendars.rules.selection import recorded_name
 from fivespot.cli.shared.calendars.schedules import During, exchange_schedule, ics_overrides, ics_schedule
 from fivespot.cli.shared.fleets.from_files import kustomize_option
 from fivespot.cli.shared.options.instants import SPAN, ZONE
@@ -53,9 +54,9 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
     "--years",
     callback=_parse_years,
     metavar="YEARS",
-    help="The years to print, such as 2026 or 2026-2027; with --ics also days, such as "
-    "2026-10-12/2027-02-12.  [default: with --ics, from the first event to the last, "
-    "or from yesterday if that fails; else required]",
+    help="The years that the schedule knows, such as 2026 or 2026-2027; with --ics also days, such as "
+    "2026-10-12/2027-02-12.  [default: with --ics, from the first event to the last, if these days are "
+    "plain; else required]",
 )
 @click.option(
     "--name",
@@ -73,16 +74,23 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
 )
 @click.option(
     "--ics",
+    multiple=True,
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Print the events of this iCalendar file: as overrides, or with --name as a schedule.  "
-    "[default: print an exchange's calendar]",
+    help="Print the events of this iCalendar file: as overrides, or with --name as a schedule. "
+    "Repeat it for several files.  [default: print an exchange's calendar]",
+)
+@click.option(
+    "--location",
+    metavar="ROOM",
+    help="With --ics: only the events of this room, and those without a location. It matches whole words, "
+    "in any case.  [default: all events]",
 )
 @click.option(
     "--during",
     type=click.Choice(DURING_CHOICES),
     help="With EXCHANGE: lend while the exchange is open, or closed. With --ics: "
-    "whether the schedule is open or closed during the events.  [default: open; closed with --ics]",
+    "whether the schedule is open or closed during the events.  [default: closed with --ics; else required]",
 )
 @click.option(
     "--before",
@@ -104,7 +112,7 @@ def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None
     type=click.Path(exists=True, allow_dash=True),
     metavar="MANIFEST",
     help="Compare the schedules in this manifest with their exchange. With --ics, "
-    "compare them with that file.  [default: print a schedule]",
+    "compare them with those files.  [default: print a schedule]",
 )
 @output_option("yaml", "json")
 @click.pass_context
@@ -115,7 +123,8 @@ def command(
     years: Days | None,
     name: str | None,
     namespace: str | None,
-    ics: Path | None,
+    ics: tuple[Path, ...],
+    location: str | None,
     during: During | None,
     before: timedelta | None,
     after: timedelta | None,
@@ -126,25 +135,25 @@ def command(
     """Print a schedule from a timetable, another iCalendar file, or an exchange's calendar.
 
     With --ics and --name, the command prints a TimeBasedSpotSchedule that lends at all times but those of the
-    events, exact to the minute. If an event is shorter than a day, the file is a timetable, and the schedule
-    lends nothing after its last day; `lint` and an alert warn before that. Without --name, the command prints
-    only `overrides` for a schedule of your own. It names the events that it leaves out or cuts. A file whose
-    events are all past needs --years.
+    events, exact to the minute. It knows the days from the first event to the last, or those of --years, and
+    lends nothing on other days; `lint` and an alert warn before its end. If the events do not show for which
+    days they are complete, as with a freeze, the command asks for --years. Without --name, it prints only
+    `overrides` for a schedule of your own. It names the events that it leaves out or cuts.
 
     \b
-      5spot calendar --ics room.ics --name timetable --before 15m \\
-        --timezone Europe/Berlin | kubectl apply -f -
+      5spot calendar --ics spring.ics --ics summer.ics --location G12 \\
+        --name g12 --before 15m --timezone Europe/London > g12.yaml
 
-    EXCHANGE is a name such as XNYS, XLON or CMES. Its CapitalMarketsSchedule opens and closes exactly when
-    the exchange does. With `--during closed --before 90m --after 2h`, it lends from 2 hours after each close
-    until 90 minutes before the next open.
+    EXCHANGE is a name such as XNYS, XLON or CMES. With `--during open`, its CapitalMarketsSchedule lends
+    during the sessions. With `--during closed --before 90m --after 2h`, it lends from 2 hours after each
+    close until 90 minutes before the next open.
 
     Exchanges need the extra `exchanges`, and files the extra `ical`. If one is missing, the command says how
     to install it.
 
     With --check, the command compares each schedule in MANIFEST that was made from an exchange with the
-    present calendar of that exchange. With --check and --ics, it compares each schedule that was made from a
-    file of that name.
+    present calendar of that exchange. With --check and --ics, it compares each schedule that was made from
+    files of these names.
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """  # noqa: D301 - \b is click's mark for a block
@@ -156,19 +165,30 @@ def command(
             raise click.UsageError(message)
         compare_manifest(check, ics)
         return
-    if ics is not None:
+    if ics:
         if exchange:
             raise click.UsageError("--ics and EXCHANGE exclude each other; remove one of them")
         made = _of_events(
-            ics, years, name, namespace, timezone=timezone, during=during or "closed", margins=margins
+            ics,
+            years,
+            name,
+            namespace,
+            location=location,
+            timezone=timezone,
+            during=during or "closed",
+            margins=margins,
         )
     else:
         if "timezone" in given_options:
             raise click.UsageError("--timezone needs --ics, because an exchange has its own; remove it")
+        if location is not None:
+            raise click.UsageError("--location needs --ics, because an exchange has no rooms; remove it")
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
-            raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
-        made = _of_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
+            raise click.UsageError(
+                f"{missing} is missing: 5spot calendar XNYS --years 2026-2027 --during closed"
+            )
+        made = _of_exchange(exchange, years, name, namespace, during=during, margins=margins)
     echo_remarks(made.remarks)
     for comment in made.comments:
         click.echo(f"# {comment}", err=output == "json")  # JSON has no comments
@@ -179,25 +199,29 @@ def command(
 
 
 def _of_events(
-    path: Path,
+    paths: Sequence[Path],
     years: Days | None,
     name: str | None,
     namespace: str | None,
     *,
+    location: str | None,
     timezone: str | None,
     during: During,
     margins: Margins,
 ) -> Conversion:
     if namespace is not None and name is None:
         raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
-    with _reading(str(path)):
+    with _reading(recorded_name(paths)):
         if name is None:
-            made = ics_overrides(path, years=years, timezone=timezone, during=during, margins=margins)
+            made = ics_overrides(
+                paths, location=location, years=years, timezone=timezone, during=during, margins=margins
+            )
             return attrs.evolve(made, remarks=(*made.remarks, _OVERRIDES_NOTE))
         return ics_schedule(
-            path,
+            paths,
             name=name,
             namespace=namespace,
+            location=location,
             years=years,
             timezone=timezone,
             during=during,
@@ -207,10 +231,21 @@ def _of_events(
 
 
 def _of_exchange(
-    exchange: str, years: Days, name: str | None, namespace: str | None, *, during: During, margins: Margins
+    exchange: str,
+    years: Days,
+    name: str | None,
+    namespace: str | None,
+    *,
+    during: During | None,
+    margins: Margins,
 ) -> Conversion:
     if not is_whole_years(years):
         raise click.UsageError("days in --years need --ics; for an exchange, write years such as 2026-2027")
+    if during is None:
+        raise click.UsageError(
+            f"--during is missing: `--during closed` lends while {exchange} is closed, as traders' desks "
+            "need; `--during open` lends while it trades"
+        )
     with _reading(f"the calendar of {exchange}"):
         made = exchange_schedule(
             exchange,

@@ -1,5 +1,5 @@
 # A pricing server that its desk does not need while the New York Stock Exchange is open: it is lent to the
-# risk cluster for the session. The dates up to 2035 are those of `5spot calendar XNYS --years 2026-2035`.
+# risk cluster for the session. The dates are those of `5spot calendar XNYS --years 2026-2035 --during open`.
 apiVersion: spotschedules.5spot.finos.org/v1alpha1
 kind: CapitalMarketsSchedule
 metadata:

@@ -120,21 +120,20 @@ def test_check_lists_differences_from_the_ics_file(freeze: Path) -> None:
     assert done.out.splitlines()[1:] == ["  2026-06-01T10:00Z/2026-06-01T11:00Z is open, and should not be"]
 
 
-def test_check_names_a_timetable_without_an_end(freeze: Path) -> None:
+@pytest.mark.parametrize("fields", ["validFrom|otherDaysUnknown", "validFrom|validThrough|otherDaysUnknown"])
+def test_check_compares_a_schedule_without_known_days(freeze: Path, fields: str) -> None:
     path = schedule(freeze)
-    text = path.read_text()
-    path.write_text(text.replace('validThrough: "2026-12-31"', ""))
+    assert "UnknownDaysLent" not in run("--check", path, "--ics", freeze).codes()
+    path.write_text(re.sub(f"  ({fields}): .*\n", "", path.read_text()))
     done = run("--check", path, "--ics", freeze)
-    assert (done.status, "no validThrough" in done.out) == (1, True)
-    path.write_text(text.replace('validThrough: "2026-12-31"', 'validThrough: "2027-03-31"'))
-    assert run("--check", path, "--ics", freeze).status == 0
+    assert (done.status, "otherDaysUnknown" in done.remark("UnknownDaysLent").text) == (0, True)
 
 
 def test_check_of_an_event_schedule_needs_its_file(freeze: Path) -> None:
     path = schedule(freeze)
     done = run("--check", path)
     assert done.status == 2
-    assert "made from freeze.ics; name that file with --ics" in done.err
+    assert "made from freeze.ics; name each file with --ics" in done.err
     other = freeze.with_name("other.ics")
     other.write_text(FREEZE)
     done = run("--check", path, "--ics", other)
@@ -145,7 +144,7 @@ def test_check_of_an_event_schedule_needs_its_file(freeze: Path) -> None:
 @pytest.mark.quick(0)
 def test_check_compares_each_schedule_with_its_own_source(freeze: Path) -> None:
     path = schedule(freeze)
-    path.write_text(f"{path.read_text()}---\n{printed('XNYS', '--years', '2026')}")
+    path.write_text(f"{path.read_text()}---\n{printed('XNYS', '--years=2026', '--during=open')}")
     done = run("--check", path)
     assert (done.status, done.out.count("\n")) == (0, 1)
     assert "CapitalMarketsSchedule default/xnys: as XNYS" in done.out

@@ -26,13 +26,9 @@ HOUR = "DTSTART:20270301T100000 DURATION:PT1H"
 def test_each_change_of_an_event_is_named(tmp_path: Path, subtests: pytest.Subtests) -> None:
     twice = f"{HOUR} RRULE:FREQ=HOURLY;COUNT=5 EXDATE:20270301T120000"
     warnings = (
-        (FREEZE, "EventCut", "after 2027-12-31 is cut from Audit (until 2028-01-03)"),
-        (event("DTSTART:20261220 DTEND:20270104"), "EventCut", "(from 2026-12-20); to keep it, add 2026"),
-        (event("DTSTART:20271231 DURATION:P2D RRULE:FREQ=YEARLY"), "EventCut", "(until 2028-01-01)"),
         (event("DTSTART:20270301T000000"), "EventWithoutLength", "left out"),
         (event(HOUR, kind="VTODO"), "NotAnEvent", "VTODO"),
-        (event("DTSTART:20270301 DTEND=20270305"), "EventLineUnreadable", ""),
-        (event("DTSTART:20270301 DTENT:20270305 DTSTAMP:20260101T000000Z"), "EventLineMisspelt", "DTEND?"),
+        (event("DTSTART:20270301 unfolded"), "EventLineUnreadable", ""),
         (event(twice), "ExceptionAmbiguous", ""),
     )
     notes = (
@@ -76,7 +72,19 @@ def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
     done = convert(tmp_path, EXAM + EXAM + series + edges, *ZONE)
     assert other_remarks(done) == []
     assert "2027-12-31" in done.remark("LastEvent").text
-    assert "Last" in convert(tmp_path, edges, *ZONE, "--after", "1h").remark("EventCut").text
+
+
+def test_cut_event_is_named_only_for_overrides(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    for body, flags, words in (
+        (FREEZE, (), "after 2027-12-31 is cut from Audit (until 2028-01-03)"),
+        (event("DTSTART:20261220 DTEND:20270104"), (), "(from 2026-12-20); to keep it, add 2026"),
+        (event("DTSTART:20271231 DURATION:P2D RRULE:FREQ=YEARLY"), (), "(until 2028-01-01)"),
+        (event("DTSTART:20271231"), ("--after", "1h"), "(until 2028-01-01)"),
+    ):
+        with subtests.test(words):
+            assert other_remarks(convert(tmp_path, EXAM + body, *ZONE, *flags)) == []
+            done = run("calendar", "--ics", tmp_path / "a.ics", "--years", "2027", *ZONE, *flags)
+            assert words in done.remark("EventCut").message
 
 
 def test_years_without_events_are_named_also_by_check(tmp_path: Path) -> None:

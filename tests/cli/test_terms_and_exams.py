@@ -1,8 +1,6 @@
 """A timetable ends with its term, and `lint` and `simulate` name the holidays that a class cancels."""
 
-import re
-import subprocess
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -11,7 +9,6 @@ import yaml
 from fivespot import ics_schedule, load
 from fivespot.core import verdicts
 from fivespot.core.names import CALENDAR_DAYS
-from fivespot.core.texts.folding import wrapped_to_width
 from tests.cli.calendar_runs import event
 from tests.cli.floors import provider, reference
 from tests.cli.running import Ended, lines, one_line, run, written
@@ -42,20 +39,15 @@ def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
     assert run("calendar", "--check", manifest, "--ics", tmp_path / "room.ics").status == 0
 
 
-def test_years_beyond_the_term_get_a_warning_with_its_days(tmp_path: Path) -> None:
+def test_years_beyond_the_term_get_a_warning(tmp_path: Path) -> None:
     ended = convert(tmp_path, TERM, "--years", "2026")
     assert days_of(ended) == "2026-01-01/2026-12-31"
-    assert "--years 2026-01-01/2026-02-09" in ended.remark("DaysAfterLastEvent").remedy
-    advised = convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09")
-    assert (days_of(advised), "DaysAfterLastEvent" in advised.codes()) == ("2025-12-20/2026-02-09", False)
+    assert "ends on 2026-02-09" in ended.remark("DaysAfterLastEvent").text
+    assert "DaysAfterLastEvent" not in convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09").codes()
 
 
-def test_next_term_alone_gets_a_warning_and_both_terms_none(tmp_path: Path) -> None:
-    start = datetime.now(UTC) + timedelta(days=40)
-    later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
-    assert str(start.date()) in convert(tmp_path, later).remark("CalendarBeginsLater").text
-    both = convert(tmp_path, f"{TERM}END:VCALENDAR\nBEGIN:VCALENDAR\n{later}")
-    assert (days_of(both), "CalendarBeginsLater" in both.codes()) == (f"2025-10-13/{start.date()}", False)
+def test_years_beyond_a_freeze_get_no_warning(tmp_path: Path) -> None:
+    assert "DaysAfterLastEvent" not in convert(tmp_path, event("DTSTART:20260209"), "--years", "2026").codes()
 
 
 def test_exchange_takes_only_whole_years() -> None:
@@ -66,34 +58,6 @@ def test_exchange_takes_only_whole_years() -> None:
 def test_series_without_an_end_needs_its_days(tmp_path: Path) -> None:
     ended = convert(tmp_path, event(CLASS))
     assert (ended.status, ended.out, "--years is missing" in ended.err) == (2, "", True)
-
-
-@pytest.mark.parametrize(("years_ahead", "rule"), [(-2, "YEARLY"), (1, "WEEKLY")])
-def test_days_advised_for_an_endless_series_have_events(tmp_path: Path, years_ahead: int, rule: str) -> None:
-    year = datetime.now(UTC).year + years_ahead
-    series = event(f"DTSTART:{year}1013T080000Z DURATION:PT2H RRULE:FREQ={rule}")
-    advised = re.findall(r"--years ([0-9]\S*)", convert(tmp_path, series).err)
-    assert [convert(tmp_path, series, "--years", days).status for days in advised] == [0, 0]
-
-
-def test_days_advised_for_a_long_event_are_not_past(tmp_path: Path) -> None:
-    today = datetime.now(UTC).date()
-    long = event(f"DTSTART;VALUE=DATE:20200101 DTEND;VALUE=DATE:{today.year + 8}0101")
-    year, _ = re.findall(r"--years ([0-9]\S*)", convert(tmp_path, long).err)
-    assert int(year) >= (today - timedelta(days=1)).year
-
-
-def test_advice_to_join_terms_works_as_a_terminal_shows_it(tmp_path: Path) -> None:
-    start = datetime.now(UTC) + timedelta(days=40)
-    later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
-    for name, body in {"this-term.ics": TERM, "next-term.ics": later}.items():
-        (tmp_path / name).write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR")
-    warning = "Warning: " + convert(tmp_path, later).remark("CalendarBeginsLater").message
-    for width in (40, 80, 100):
-        command = wrapped_to_width(warning, width).partition("terms:")[2]
-        subprocess.run(["sh", "-ec", command], cwd=tmp_path, check=True, stdin=subprocess.DEVNULL)
-        both = run("calendar", "--ics", tmp_path / "both.ics", "--name", "both")
-        assert days_of(both) == f"2025-10-13/{start.date()}"
 
 
 @pytest.mark.parametrize(

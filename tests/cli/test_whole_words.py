@@ -70,7 +70,7 @@ def test_help_of_each_command_breaks_no_word(subtests: pytest.Subtests) -> None:
         "doctor --kubeconfig CONFIG",
         "reclaim status -A --kubeconfig CONFIG",
         "sandbox OLD --start 2026-03-02T18:29Z --for 5m",
-        "calendar XLON --years 2027",
+        "calendar XLON --years 2027 --during open",
         "explain desk-01 -f OLD --at 2026-03-02T12:00Z",
     ],
 )

@@ -3,7 +3,6 @@
 import re
 import shlex
 import shutil
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -95,9 +94,9 @@ def test_each_python_example_has_a_run() -> None:
 
 @pytest.mark.quick(0)
 def test_calendar_keeps_the_desk_out_during_a_class() -> None:
-    lecture = "BEGIN:VEVENT\nDTSTART:20260303T080000Z\nDURATION:PT8H\nEND:VEVENT"
-    coming = lecture.replace("2026", str(datetime.now(UTC).year + 1))  # an ended calendar is refused
-    Path("room.ics").write_text(f"BEGIN:VCALENDAR\n{lecture}\n{coming}\nEND:VCALENDAR\n")
+    lecture = "BEGIN:VEVENT\nDTSTART:20260303T080000Z\nDURATION:PT8H\nLOCATION:G12\nEND:VEVENT"
+    for name in ("spring.ics", "summer.ics"):
+        Path(name).write_text(f"BEGIN:VCALENDAR\n{lecture}\nEND:VCALENDAR\n")
     _save(_yaml_of(UNIT_TEST).replace("nights", "timetable"))
     (desk,) = _run(*blocks("library.md", "Calendars", "python"))["run"].machines
     assert round(desk.hours_active) == 7 * 24 - 8

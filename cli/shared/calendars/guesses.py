@@ -48,6 +48,11 @@ def name_of(part: Any) -> str:
     return one_line(str(next(filter(None, titles), "an event without a name")), 200)
 
 
+def version_key(event: Any) -> tuple[str, str, int]:
+    """Return the UID, RECURRENCE-ID and SEQUENCE. Of the events that share them, the packages take one."""
+    return str(event["UID"]), _recurrence_key(event.get("RECURRENCE-ID")), int(event.get("SEQUENCE", 0))
+
+
 def periods(calendar: Any) -> Iterator[timedelta]:
     """Yield the length of each occurrence that has its own length (RDATE with periods)."""
     for event in calendar.walk("VEVENT"):
@@ -91,7 +96,7 @@ def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
 def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str]:
     """Yield each reason why an event would be misread.
 
-    `seen` has the earlier events by UID, RECURRENCE-ID and SEQUENCE, to find duplicates. `event` is added.
+    `seen` has the earlier events by `version_key`, to find duplicates. `event` is added.
     """
     if "DTSTART" not in event:
         yield "it has no DTSTART"
@@ -121,11 +126,9 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
         yield "its RRULE cannot be read: it has no FREQ"
     yield from _length_problems(event)
     if "UID" in event:
-        uid = str(event["UID"])
-        key = (uid, _recurrence_key(event.get("RECURRENCE-ID")), int(event.get("SEQUENCE", 0)))
-        earlier = seen.setdefault(key, event)
+        earlier = seen.setdefault(version_key(event), event)
         if any(earlier.get(name) != event.get(name) for name in _SIGNIFICANT):
-            yield f"two different events have the UID {uid}, and only one would count"
+            yield f"two different events have the UID {event['UID']}, and only one would count"
 
 
 def _length_problems(event: Any) -> Iterator[str]:

@@ -2,7 +2,8 @@
 
 import hashlib
 import warnings
-from collections.abc import Iterable, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, date, datetime, time, timedelta
 from importlib.metadata import version
 from pathlib import Path
@@ -12,20 +13,23 @@ from zoneinfo import ZoneInfo
 import attrs
 
 from fivespot.adapters.extras import how_to_install
-from fivespot.cli.shared.calendars.guesses import periods, refuse_if_misread
+from fivespot.cli.shared.calendars.guesses import periods, refuse_if_misread, version_key
 from fivespot.cli.shared.calendars.home_zone import common_home, has_dates, has_floating_times
 from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY, prepare_for_parser
 from fivespot.cli.shared.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.cli.shared.calendars.mixed_types import unify_types
+from fivespot.cli.shared.calendars.properties import property_values
 from fivespot.cli.shared.calendars.read_lines import only_read_lines
+from fivespot.cli.shared.calendars.rules.arguments import OptionMissing
 from fivespot.cli.shared.calendars.rules.dialects import instant_meant, is_shorter_than_a_day, whole_minutes
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
+from fivespot.cli.shared.calendars.rules.locations import words_of
 from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.rules.selection import EventFile, Occurrence
 from fivespot.cli.shared.calendars.unread import unread_parts
 from fivespot.cli.shared.calendars.zone_rules import apply_own_zones, own_zones, zones_of_the_package
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.intervals import interval_of_days
-from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
 
@@ -38,63 +42,35 @@ class NoICalendar(FivespotError):  # noqa: N818 - a fact about the installation
     """The packages are not installed."""
 
 
-class OptionMissing(FivespotError):  # noqa: N818 - a fact about the arguments
-    """The file does not tell its time zone or its last day, so the caller has to."""
+@attrs.frozen
+class Export:
+    """The bytes of an iCalendar file. They are read once, because a pipe has them only once."""
+
+    path: Path
+    body: bytes = attrs.field(repr=False)
 
 
-@attrs.frozen(kw_only=True)
-class EventFile:
-    """The events of a file in a range of days.
-
-    Attributes:
-        name: the name of the file, without its folder.
-        source: the hash of the file, and the packages that read it.
-        events: the events in order and with their margins, without those that are cancelled or have no
-            length.
-        cancelled: names of the cancelled ones.
-        names_without_length: names of those without length. With margins, they are in `events`, too.
-        rounded_names: names of those that were lengthened to whole minutes, or to midnight.
-        free_or_tentative_names: names of those that count although they are marked as free or tentative.
-        short_names: names of those that are shorter than a day without their margins, as classes are.
-        names_outside_range: names and first dates of the file's events that have no occurrence in these days.
-        unread_part_warnings: warnings on other parts of the file.
-        zone: the time zone of the all-day events, and of the range of days.
-        home: the zone that the file names; None if it names none or several, or gives it other rules.
-        home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
-        needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
-    """
-
-    name: str
-    source: str
-    events: tuple[CalendarEvent, ...]
-    cancelled: tuple[str, ...]
-    names_without_length: tuple[str, ...]
-    rounded_names: tuple[str, ...]
-    free_or_tentative_names: tuple[str, ...]
-    short_names: tuple[str, ...]
-    names_outside_range: tuple[str, ...]
-    unread_part_warnings: tuple[Remark, ...]
-    zone: ZoneInfo
-    home: str | None
-    home_is_guessed: bool
-    needs_zone: bool
+def read_export(path: Path) -> Export:
+    """Read a file. Raise InvalidSpec if that fails, or if it is too large."""
+    try:
+        with path.open("rb") as file:
+            body = file.read(MAX_BYTES + 1)
+    except OSError as error:
+        raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
+    if len(body) > MAX_BYTES:
+        raise InvalidSpec(
+            "FILE", str(path), f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years"
+        )
+    return Export(path, body)
 
 
-@attrs.frozen(order=True, kw_only=True)
-class _Occurrence:
-    """An occurrence with its margins, and what the file says about it. `place` is `EVENT_PLACE_PROPERTY`."""
-
-    event: CalendarEvent
-    place: str
-    is_cancelled: bool
-    is_free: bool
-    is_moment: bool
-    is_rounded: bool
-    is_short: bool
+def package_versions() -> str:
+    """Return the names and versions of the packages that `event_file` has used."""
+    return " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
 
 
 def event_file(
-    path: Path,
+    export: Export,
     zone: ZoneInfo | None,
     first: date,
     last: date,
@@ -126,9 +102,9 @@ def event_file(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
     begin, end = _search_range(first, last, margins)
+    path = export.path
     try:
-        body = _read_limited(path)
-        source = prepare_for_parser(body, begin, end)
+        source = prepare_for_parser(export.body, begin, end)
         text = only_read_lines(source.text)
         with zones_of_the_package():
             with warnings.catch_warnings():
@@ -150,39 +126,28 @@ def event_file(
                 needs_home = has_all_day_events or floating_calendars or for_overrides
                 zone = zones.zone(home if home and needs_home else zones.DEFAULT_ZONE)
             for calendar in calendars:
+                _share_locations(calendar)
                 unify_types(calendar, zone)
             refuse_too_many(calendars, "VEVENT", begin, end, source.single_days)
             unread_part_warnings = tuple(unread_parts(calendars))
             search_start = begin - _longest_period(calendars)
-            occurrences = sorted(
-                _occurrence(parsed, zone, margins)
+            found = [
+                (str(parsed.get(EVENT_PLACE_PROPERTY)), _occurrence(parsed, zone, margins))
                 for calendar in calendars
                 for parsed in recurring_ical_events.of(calendar).between(search_start, end)
-            )
-    except OSError as error:
-        raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
+            ]
     # The packages raise these if a file violates RFC 5545, or has a date in the year 10000.
     except (ValueError, LookupError, TypeError, AttributeError, OverflowError) as error:
         raise InvalidSpec("FILE", str(path), f"it cannot be read as iCalendar: {error}") from error
     if not calendars:
         raise InvalidSpec("FILE", str(path), "it has no VCALENDAR")
     range_start, range_end = interval_of_days(first, last, zone)
-    occurrences = [
-        occurrence for occurrence in occurrences if _touches(occurrence.event, range_start, range_end)
-    ]
-    not_cancelled = [occurrence for occurrence in occurrences if not occurrence.is_cancelled]
-    lasting = [occurrence for occurrence in not_cancelled if occurrence.event.start < occurrence.event.end]
-    read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
+    found = [(place, each) for place, each in found if _touches(each.event, range_start, range_end)]
     return EventFile(
-        name=path.name,
-        source=f"sha256:{hashlib.sha256(body).hexdigest()}, read by {read_by}",
-        events=tuple(occurrence.event for occurrence in lasting),
-        cancelled=_event_names(occurrence for occurrence in occurrences if occurrence.is_cancelled),
-        names_without_length=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
-        rounded_names=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
-        free_or_tentative_names=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
-        short_names=_event_names(occurrence for occurrence in lasting if occurrence.is_short),
-        names_outside_range=_labels_without_occurrence(source.labels, occurrences),
+        path=path,
+        digest=f"sha256:{hashlib.sha256(export.body).hexdigest()}",
+        occurrences=tuple(sorted(occurrence for _, occurrence in found)),
+        names_outside_range=_labels_without_occurrence(source.labels, {place for place, _ in found}),
         unread_part_warnings=unread_part_warnings,
         zone=zone,
         home=home if is_home_known else None,
@@ -218,19 +183,30 @@ def _longest_period(calendars: Iterable[Any]) -> timedelta:
     return max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
 
 
-def _labels_without_occurrence(
-    label_by_place: Mapping[str, str], occurrences: Iterable[_Occurrence]
-) -> tuple[str, ...]:
-    used_places = {occurrence.place for occurrence in occurrences}
+def _labels_without_occurrence(label_by_place: Mapping[str, str], used_places: set[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(label for place, label in label_by_place.items() if place not in used_places))
 
 
-def _read_limited(path: Path) -> bytes:
-    with path.open("rb") as file:
-        body = file.read(MAX_BYTES + 1)
-    if len(body) > MAX_BYTES:
-        raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")
-    return body
+def _share_locations(calendar: Any) -> None:
+    """Give the copies of an event the locations of all, in place.
+
+    An export may repeat a class for each of its rooms, and the packages take only one of the copies.
+    """
+    copies_by_version = defaultdict(list)
+    for event in calendar.walk("VEVENT"):
+        if "UID" in event:
+            copies_by_version[version_key(event)].append(event)
+    for copies in copies_by_version.values():
+        if len(copies) > 1:
+            named = [_locations(event) for event in copies]
+            shared = sorted({each for locations in named for each in locations}) if all(named) else []
+            for event in copies:
+                event["LOCATION"] = shared
+
+
+def _locations(event: Any) -> Sequence[str]:
+    texts = (one_line(str(value)) for value in property_values(event, "LOCATION"))
+    return [text for text in texts if words_of(text)]
 
 
 def _touches(event: CalendarEvent, start: datetime, end: datetime) -> bool:
@@ -238,11 +214,7 @@ def _touches(event: CalendarEvent, start: datetime, end: datetime) -> bool:
     return event.start < end and (event.end > start or event.start >= start)
 
 
-def _event_names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(occurrence.event.label for occurrence in occurrences))
-
-
-def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
+def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> Occurrence:
     if isinstance(parsed.start, datetime):
         midnight = time()  # the time of day for an end that is only a date
         exact = instant_meant(parsed.start, zone, midnight), instant_meant(parsed.end, zone, midnight)
@@ -255,13 +227,13 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
     status = str(parsed.get("STATUS", "")).upper()
     with_margins = margins.around((start, end))
     # An event without a length has only its margins.
-    own_time = (start, end) if start < end else with_margins
-    return _Occurrence(
+    counted_time = (start, end) if start < end else with_margins
+    return Occurrence(
         event=CalendarEvent(*with_margins, one_line(str(parsed.get("SUMMARY", "")))),
-        place=str(parsed.get(EVENT_PLACE_PROPERTY)),
+        own_time=(start, end),
+        locations=tuple(_locations(parsed)),
         is_cancelled=status == "CANCELLED",
         is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
-        is_moment=start == end,
         is_rounded=start < end and [start, end] != [edge.astimezone(UTC) for edge in exact],
-        is_short=is_shorter_than_a_day(*own_time, clocks=(zone, exact[0].tzinfo or zone)),
+        is_short=is_shorter_than_a_day(*counted_time, clocks=(zone, exact[0].tzinfo or zone)),
     )

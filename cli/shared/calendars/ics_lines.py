@@ -9,6 +9,7 @@ import attrs
 
 from fivespot.cli.shared.calendars.limits import refuse_too_many_single
 from fivespot.cli.shared.calendars.properties import WITH_ZONES
+from fivespot.cli.shared.calendars.timing_lines import timing_meant
 from fivespot.cli.shared.office_text import office_text
 from fivespot.core.texts.phrases import one_line
 
@@ -36,6 +37,7 @@ _END_OF_PERIOD: Final = re.compile(r"/[^, ]*")
 _UNIT_DAYS: Final = {"W": 7, "D": 1, "H": 1 / 24, "M": 1 / 1440, "S": 1 / 86_400}
 _LONGEST_GAP_DAYS: Final = {"DAILY": 7, "WEEKLY": 7, "MONTHLY": 37, "YEARLY": 372}
 _MAX_DEPTH: Final = 10
+_FIRST_WORD: Final = re.compile(r"^[A-Z_-]*[ :;=]*")
 
 
 @attrs.frozen
@@ -176,12 +178,17 @@ def _properties_of(lines: list[str]) -> dict[str, str]:
     """Return the values of an event's own properties. Those of a repeated property are joined by blanks.
 
     Nested components such as alarms are skipped. The key `RANGE` is added if the event changes all later
-    occurrences, too (THISANDFUTURE).
+    occurrences, too (THISANDFUTURE). A misspelt or broken line of the timing counts as it is meant, so that a
+    series with such a line is not dropped as a past event, and is refused later.
     """
     properties: dict[str, list[str]] = {}
     depth = 0
-    for match in filter(None, map(_LINE.match, lines)):
-        name, parameters, value = match.groups()
+    for line in lines:
+        match = _LINE.match(line)
+        name, parameters, value = match.groups() if match else ("", "", "")
+        if name not in ("SUMMARY", "UID") and (meant := timing_meant(line)) and meant != name:
+            name = meant
+            value = _FIRST_WORD.sub("", line.upper())
         if name == "BEGIN":
             depth += 1
         elif name == "END":

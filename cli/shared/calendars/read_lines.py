@@ -14,7 +14,7 @@ lazy from icalendar.parser import Contentline
 from fivespot.cli.shared.calendars.home_zone import iana_name
 from fivespot.cli.shared.calendars.ics_lines import EVENT_PLACE_PROPERTY
 from fivespot.cli.shared.calendars.properties import WITH_ZONES
-from fivespot.cli.shared.calendars.unread import TIMING, intended_property
+from fivespot.cli.shared.calendars.timing_lines import TIMING, misspelt_zone_parameter, timing_meant
 from fivespot.cli.shared.calendars.zone_rules import is_fixed_name, listed_name, zones_of_the_package
 from fivespot.core.texts.phrases import one_line
 
@@ -42,6 +42,7 @@ class _Line:
 
     Attributes:
         name: empty if the line is broken: it has no name, or invalid parameters.
+        parameters: their names.
         component: the innermost open component, also for its own BEGIN and END.
         depth: the number of open components.
         zone: the number of the line that begins the innermost open VTIMEZONE; None if there is none.
@@ -49,6 +50,7 @@ class _Line:
 
     text: str
     name: str
+    parameters: tuple[str, ...]
     tzid: str
     value: str
     component: str
@@ -60,9 +62,10 @@ def only_read_lines(text: str) -> str:
     """Return the text of `prepare_for_parser` without the lines that decide no time and no warning.
 
     Raises:
-        ValueError: a line outside the events cannot be read, and may be needed.
+        ValueError: a line cannot be read, and may be needed.
     """
     lines = list(_without_repeated_header(_split(text)))
+    _refuse_unread_timing(lines)
     used_names = {line.tzid for line in lines if line.name in WITH_ZONES and line.component == "VEVENT"}
     definitions: dict[int, list[_Line]] = {}
     for line in lines:
@@ -95,7 +98,14 @@ def _split(text: str) -> Iterator[_Line]:
             zone = number if component == "VTIMEZONE" else zone
         tzid = str(parameters.get("TZID", ""))
         yield _Line(
-            text=line, name=name, tzid=tzid, value=value, component=component, depth=len(outer), zone=zone
+            text=line,
+            name=name,
+            parameters=tuple(parameters),
+            tzid=tzid,
+            value=value,
+            component=component,
+            depth=len(outer),
+            zone=zone,
         )
         if name == "END" and outer:
             component, zone = outer.pop()
@@ -112,6 +122,34 @@ def _without_repeated_header(lines: Iterable[_Line]) -> Iterator[_Line]:
                 continue
             seen.add((line.name, line.value))
         yield line
+
+
+def _refuse_unread_timing(lines: Iterable[_Line]) -> None:
+    event: list[_Line] = []
+    for line in lines:
+        if line.component != "VEVENT":
+            continue
+        event.append(line)
+        if line.name != "END":
+            continue
+        for each in event:
+            if problem := _timing_problem(each):
+                raise ValueError(f"{_event_name(event)}: the line {one_line(each.text, 100)!r} {problem}")
+        event.clear()
+
+
+def _timing_problem(line: _Line) -> str:
+    if line.name in TIMING:
+        wrong = misspelt_zone_parameter(line.parameters)
+        return f"has the unknown parameter {wrong}; write TZID" if wrong else ""
+    if line.name not in _OF_EVENT and (meant := timing_meant(line.text)):
+        return f"is misspelt or broken; write it as {meant}:value, join it to the line before, or remove it"
+    return ""
+
+
+def _event_name(event: Sequence[_Line]) -> str:
+    titles = (line.value for title in _TITLES for line in event if line.name == title)
+    return one_line(next(filter(None, titles), "an event without a name"), 200)
 
 
 def _zone_name(definition: Sequence[_Line]) -> str:
@@ -150,8 +188,10 @@ def _for_parser(line: _Line, read_zones: Mapping[int, str]) -> str:
         return line.text  # the parser refuses it; it may be the rest of a truncated calendar
     if line.component == "VEVENT":
         # The parser tolerates a broken line of an event, and `unread.py` warns about it.
-        if line.name in ("", "BEGIN", "END", *_OF_EVENT) or intended_property(line.name):
+        if line.name in ("", "BEGIN", "END", *_OF_EVENT):
             return line.text
+        if line.name == "LOCATION":
+            return _without_parameters(line)
     elif line.component == "VTIMEZONE" and line.name in _ZONE_NAMES:
         return _without_parameters(line)
     elif line.zone is not None and line.zone in read_zones:

@@ -1,12 +1,22 @@
-"""The warnings and notes about the events of an iCalendar file that are left out, cut or changed."""
+"""The warnings and notes about the events of iCalendar files that are left out, cut or changed."""
 
 from collections.abc import Iterable, Iterator
+from datetime import datetime
 from typing import Final
 
-from fivespot.cli.shared.calendars.ics import EventFile
-from fivespot.cli.shared.calendars.rules.coverage import coverage_warnings, last_event_remarks
+import attrs
+
+from fivespot.cli.shared.calendars.rules.coverage import (
+    cut_event_warnings,
+    empty_year_warnings,
+    last_event_remarks,
+    later_start_warnings,
+)
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
+from fivespot.cli.shared.calendars.rules.known_days import span_of
+from fivespot.cli.shared.calendars.rules.locations import location_notes
 from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.rules.selection import EventFile, Selection
 from fivespot.core.errors import FivespotError
 from fivespot.core.public.remarks import Remark, by_severity, note, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
@@ -17,34 +27,45 @@ _MAX_NAMED: Final = 10
 
 
 def event_remarks(
-    file: EventFile, calendar: EventCalendar, margins: Margins, *, has_timezone: bool, has_name: bool
+    selection: Selection,
+    calendar: EventCalendar,
+    margins: Margins,
+    now: datetime,
+    *,
+    has_timezone: bool,
+    has_name: bool,
 ) -> Iterator[Remark]:
     """Yield all warnings and notes about the events.
 
     `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. Without `--name`, the
     command prints only overrides for an existing schedule.
     """
-    if file.events:
-        yield from _zone_warnings(file, has_timezone=has_timezone, has_name=has_name)
-    yield from event_warnings(file, calendar, margins)
-    yield from _event_notes(file)
-    yield from last_event_remarks(calendar, is_schedule=has_name)
-    if calendar.is_timetable and has_name:
-        text = (
-            f"this is a timetable, because an event is shorter than a day ({file.short_names[0]}), so the "
-            f"schedule lends nothing after {calendar.last}"
-        )
-        yield note("ReadAsTimetable", "", text, "to lend longer, name the days with --years")
+    for file in selection.files:
+        if file.occurrences:
+            yield from _zone_warnings(file, has_timezone=has_timezone, has_name=has_name)
+    yield from event_warnings(selection, calendar, margins)
+    yield from _event_notes(selection)
+    yield from location_notes(
+        selection.location, {each for file in selection.files for each in file.locations}
+    )
+    if not calendar.events:
+        return
+    if has_name:
+        yield from later_start_warnings(calendar, now.astimezone(calendar.zone).date())
+    else:
+        yield from cut_event_warnings(calendar)
+    yield from last_event_remarks(calendar, span_of(selection), is_schedule=has_name)
 
 
-def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:
-    """Yield a warning wherever the schedule may lack a time that the author of the file meant."""
-    yield from coverage_warnings(calendar)
-    if file.names_without_length:
+def event_warnings(selection: Selection, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:
+    """Yield a warning wherever the schedule may lack a time that the author of a file meant."""
+    of_all_locations = attrs.evolve(selection, location=None)
+    yield from empty_year_warnings(attrs.evolve(calendar, events=of_all_locations.events))
+    if names := selection.names_without_length:
         effect = "last only for --before and --after" if margins else "are left out"
-        text = f"events without a length {effect}: {', '.join(file.names_without_length)}"
+        text = f"events without a length {effect}: {', '.join(names)}"
         yield warning("EventWithoutLength", "", text, "give them an end, or make them all-day events")
-    yield from file.unread_part_warnings
+    yield from dict.fromkeys(remark for file in selection.files for remark in file.unread_part_warnings)
 
 
 def attach_remarks(error: FivespotError, remarks: Iterable[Remark]) -> None:
@@ -59,20 +80,20 @@ def attached_remarks(error: FivespotError) -> Iterable[Remark]:
     return getattr(error, "remarks", ())
 
 
-def _event_notes(file: EventFile) -> Iterator[Remark]:
+def _event_notes(selection: Selection) -> Iterator[Remark]:
     """Yield notes on events that are left out or changed in a way that the user probably expects."""
 
     def text(what: str, names: tuple[str, ...]) -> str:
         return f"these events are {what}: {join_first_names(names, _MAX_NAMED)}"
 
-    if names := file.names_outside_range:
+    if names := selection.names_outside_range:
         what = "left out, because they do not occur on these days, or have a newer version"
         yield note("EventNotOnTheseDays", "", text(what, names))
-    if names := file.free_or_tentative_names:
+    if names := selection.free_or_tentative_names:
         yield note(
             "FreeEventCounted", "", text("counted, although they are marked as free or tentative", names)
         )
-    if names := file.rounded_names:
+    if names := selection.rounded_names:
         yield note(
             "EventLengthened", "", text("lengthened to whole minutes, or from 23:59 to midnight", names)
         )
@@ -80,7 +101,7 @@ def _event_notes(file: EventFile) -> Iterator[Remark]:
 
 def _zone_warnings(file: EventFile, *, has_timezone: bool, has_name: bool) -> Iterator[Remark]:
     """Yield a warning if the schedule's time zone may be wrong."""
-    name = one_line(file.name)
+    name = one_line(file.path.name)
     if file.home_is_guessed:
         if not has_timezone and (file.needs_zone or not has_name):
             text = (

@@ -1,51 +1,55 @@
-"""Make a schedule of an exchange's calendar or an iCalendar file, for `5spot calendar` and the library."""
+"""Make a schedule of an exchange's calendar or iCalendar files, for `5spot calendar` and the library."""
 
-import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
-from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Final, Literal
 
 import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar
-from fivespot.cli.shared.calendars.ics import EventFile
+from fivespot.cli.shared.calendars.ics import Export, read_export
 from fivespot.cli.shared.calendars.remarks import attach_remarks, event_remarks
 from fivespot.cli.shared.calendars.rules import arguments
 from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule, Conversion
-from fivespot.cli.shared.calendars.rules.coverage import gap_remarks, later_term_warnings
+from fivespot.cli.shared.calendars.rules.coverage import days_of_events
 from fivespot.cli.shared.calendars.rules.events import EventCalendar, spec_of_events
+from fivespot.cli.shared.calendars.rules.known_days import ask_for_years, require_plain_days, span_of
 from fivespot.cli.shared.calendars.rules.margins import Margins
-from fivespot.cli.shared.calendars.rules.origin import Days, is_whole_years
+from fivespot.cli.shared.calendars.rules.origin import FIRST_YEAR, Days, is_whole_years
+from fivespot.cli.shared.calendars.rules.selection import Selection
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar, spec_of_sessions
 from fivespot.cli.shared.calendars.rules.size import require_applicable
-from fivespot.cli.shared.calendars.sources import days_of_file, read_events, read_sessions
+from fivespot.cli.shared.calendars.sources import at_location, event_calendar, read_events, read_sessions
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.names import (
     CALENDAR_ANNOTATION,
     CALENDAR_DAYS,
     CALENDAR_DURING,
+    CALENDAR_LOCATION,
     CALENDAR_MARGINS,
     CALENDAR_SOURCE,
 )
 from fivespot.core.public.arguments import require_type
 from fivespot.core.public.remarks import Remark, by_severity, warning
 from fivespot.core.schedule.calendar_end import calendar_end
-from fivespot.core.texts.phrases import count_with_noun, one_line
+from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import require_aware
 
 type During = Literal["open", "closed"]
+
+_YEARS_AHEAD: Final = 3
+"""Without `years`, events are read until the end of the year that is so far ahead."""
 
 
 def exchange_schedule(
     exchange: str,
     *,
     years: arguments.Years,
+    during: During,
     name: str | None = None,
     namespace: str | None = None,
-    during: During = "open",
     before: timedelta = timedelta(),
     after: timedelta = timedelta(),
     at: datetime | None = None,
@@ -55,9 +59,9 @@ def exchange_schedule(
     Args:
         exchange: a name such as `XNYS`.
         years: `2027` or `"2026-2027"`.
+        during: whether hosts are lent while the exchange is `open`, or `closed`.
         name: by default that of the exchange, such as `xnys` or `xnys-closed`.
         namespace: by default none, which a fleet reads as `default`.
-        during: whether hosts are lent while the exchange is `open`, or `closed`.
         before: each session begins this much earlier.
         after: each session ends this much later.
         at: the instant for which the warnings hold; by default now.
@@ -94,10 +98,11 @@ def exchange_schedule(
 
 
 def ics_schedule(
-    path: str | os.PathLike[str],
+    path: arguments.Paths,
     *,
     name: str,
     namespace: str | None = None,
+    location: str | None = None,
     years: arguments.Years | None = None,
     timezone: str | None = None,
     during: During = "closed",
@@ -107,16 +112,18 @@ def ics_schedule(
 ) -> CalendarSchedule:
     """Return the TimeBasedSpotSchedule of `5spot calendar --ics FILE --name NAME`. It needs the extra `ical`.
 
-    If `during` is `closed` and an event is shorter than a day, the file is a timetable, and the schedule is
-    never active after its last day. Messages call the arguments by the command's options, such as `--years`.
+    The schedule knows only the days of `years`, and lends nothing on others, also under `not`. Messages call
+    the arguments by the command's options, such as `--years`.
 
     Args:
-        path: an iCalendar file.
+        path: an iCalendar file, or a list of them.
         name: the name of the schedule.
         namespace: by default none, which a fleet reads as `default`.
+        location: only the events of this room count, and those without a location. It matches whole words,
+            in any case.
         years: `2027`, `"2026-2027"`, or the first and the last date. By default, from the first event to
             the last; from the day before `at`, if the earlier events cannot be converted.
-        timezone: the IANA name of the hosts' zone. By default the one zone that the file names; UTC if
+        timezone: the IANA name of the hosts' zone. By default the one zone that the files name; UTC if
             each time has its own zone.
         during: whether the schedule is `closed` or `open` during the events.
         before: each event begins this much earlier.
@@ -124,49 +131,56 @@ def ics_schedule(
         at: the present, for the warnings and the default of `years`; by default now.
 
     Raises:
-        InvalidSpec: an argument or the file is refused.
-        FivespotError: the extra is missing, or no event is left. Or the file needs `timezone`, because it
-            names no single zone; or `years`, because its events have no end, or have ended before `at`.
+        InvalidSpec: an argument or a file is refused.
+        FivespotError: the extra is missing, no event is left, or a file lacks `location`. Or the files need
+            `timezone`, because they name no single zone; or `years`, because their events do not show for
+            which days they are complete, or have ended before `at`.
     """
-    require_type("path", path, str | os.PathLike, "the path of an iCalendar file")
+    paths = arguments.checked_paths(path)
     require_type("timezone", timezone, str | None, "a name such as Europe/Berlin, or None")
     arguments.require_during(during)
     request = _EventRequest(
-        path=Path(path),
         metadata=arguments.checked_metadata(name, namespace),
+        location=arguments.checked_location(location),
         years=None if years is None else arguments.checked_days(years),
         timezone=timezone,
         during=during,
         margins=arguments.checked_margins(before, after),
         now=_instant(at),
     )
-    return _convert_events(request)
+    return _convert_events([read_export(each) for each in paths], request)
 
 
 def ics_overrides(
-    path: Path, *, years: Days | None, timezone: str | None, during: During, margins: Margins
+    paths: arguments.Paths,
+    *,
+    location: str | None,
+    years: Days | None,
+    timezone: str | None,
+    during: During,
+    margins: Margins,
 ) -> Conversion:
-    """Return only the `overrides` for the events of a file, for a schedule that has its own windows."""
+    """Return only the `overrides` for the events of files, for a schedule that has its own windows."""
     request = _EventRequest(
-        path=path,
         metadata=None,
+        location=arguments.checked_location(location),
         years=years,
         timezone=timezone,
         during=during,
         margins=margins,
         now=_instant(None),
     )
-    whole = _convert_events(request)
+    whole = _convert_events([read_export(each) for each in arguments.checked_paths(paths)], request)
     overrides = {"overrides": whole.manifest["spec"]["overrides"]}
     return Conversion(manifest=overrides, comments=whole.comments, remarks=whole.remarks)
 
 
 @attrs.frozen(kw_only=True)
 class _EventRequest:
-    """The checked arguments for an iCalendar file. `metadata` is None if only the overrides are wanted."""
+    """The checked arguments for iCalendar files. `metadata` is None if only the overrides are wanted."""
 
-    path: Path
     metadata: Mapping[str, str] | None
+    location: str | None
     years: Days | None
     timezone: str | None
     during: During
@@ -174,9 +188,9 @@ class _EventRequest:
     now: datetime
 
 
-def _convert_events(request: _EventRequest) -> CalendarSchedule:
+def _convert_events(exports: Sequence[Export], request: _EventRequest) -> CalendarSchedule:
     try:
-        return _schedule_of_events(request, since=None)
+        return _schedule_of_events(exports, request, since=None)
     except InvalidSpec as error:
         if request.years is not None:
             raise
@@ -184,8 +198,8 @@ def _convert_events(request: _EventRequest) -> CalendarSchedule:
     # An export often has all earlier years: too many, or with a faulty event that no longer matters.
     since = request.now.date() - timedelta(days=1)  # the hosts' date may be behind that of UTC
     try:
-        recent = _schedule_of_events(request, since)
-    except InvalidSpec:
+        recent = _schedule_of_events(exports, request, since)
+    except InvalidSpec, arguments.OptionMissing:
         raise
     except FivespotError:
         raise refusal from None
@@ -194,27 +208,28 @@ def _convert_events(request: _EventRequest) -> CalendarSchedule:
     return attrs.evolve(recent, remarks=(left_out, *recent.remarks))
 
 
-def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarSchedule:
+def _schedule_of_events(
+    exports: Sequence[Export], request: _EventRequest, since: date | None
+) -> CalendarSchedule:
     margins = request.margins
     now = request.now
     is_whole = request.metadata is not None
-    days = request.years or days_of_file(
-        request.path, request.timezone, margins, now.date(), since, for_overrides=not is_whole
+    read_days = request.years or (since or date(FIRST_YEAR, 1, 1), date(now.year + _YEARS_AHEAD, 12, 31))
+    everything = read_events(exports, request.timezone, read_days, margins, for_overrides=not is_whole)
+    selection = at_location(everything, request.location)
+    days = (
+        read_days if request.years or not selection.events else _default_days(selection, request, read_days)
     )
-    source, calendar = read_events(
-        request.path, request.timezone, days, request.during, margins, for_overrides=not is_whole
+    calendar = event_calendar(selection, days, request.during)
+    has_timezone = request.timezone is not None
+    remarks = list(
+        event_remarks(selection, calendar, margins, now, has_timezone=has_timezone, has_name=is_whole)
     )
-    if request.years is None:
-        _require_not_ended(request.path, calendar, now)
-    remarks = list(later_term_warnings(days[0], now.date())) if is_whole and request.years is None else []
-    remarks += event_remarks(
-        source, calendar, margins, has_timezone=request.timezone is not None, has_name=is_whole
-    )
-    if is_whole:
-        remarks += gap_remarks(calendar, now, has_years=request.years is not None)
-    annotations = {**_source_annotations(source, calendar, margins), CALENDAR_DURING: request.during}
+    annotations = {**_source_annotations(selection, calendar, margins), CALENDAR_DURING: request.during}
+    if selection.location is not None:
+        annotations[CALENDAR_LOCATION] = selection.location
     try:
-        _require_events(request.path, source, calendar)
+        _require_events(selection, read_days)
         spec = spec_of_events(calendar, alone=is_whole)
         manifest = _manifest(TIME_BASED, request.metadata or {}, annotations, spec)
     except FivespotError as error:
@@ -222,49 +237,61 @@ def _schedule_of_events(request: _EventRequest, since: date | None) -> CalendarS
         raise
     return CalendarSchedule(
         manifest=manifest,
-        comments=tuple(_event_comments(source, calendar, margins, is_whole=is_whole)),
+        comments=tuple(_event_comments(selection, calendar, margins, is_whole=is_whole)),
         remarks=tuple(by_severity((*_end_warnings(manifest, now), *remarks))),
     )
 
 
-def _require_events(path: Path, source: EventFile, calendar: EventCalendar) -> None:
-    if source.events:
+def _default_days(selection: Selection, request: _EventRequest, read_days: Days) -> Days:
+    """Return the days from the first event to the last. Raise FivespotError if the user has to name them."""
+    is_whole = request.metadata is not None
+    span = span_of(selection)
+    # Overrides claim no days, but need those of the margins.
+    first, last = (span.first, span.last) if is_whole else days_of_events(selection.events, selection.zone)
+    first = max(first, read_days[0])
+    if last.year >= read_days[1].year:
+        ask_for_years(f"those of {selection.label} go on until {last.year} or longer")
+    if last < request.now.astimezone(selection.zone).date():
+        raise FivespotError(
+            f"the last event of {selection.label} was on {last}; export the calendar again, or to print "
+            f"these past days, add --years {first}/{last}"
+        )
+    if is_whole:
+        require_plain_days(selection, request.now)
+    return first, last
+
+
+def _require_events(selection: Selection, days: Days) -> None:
+    between = f"between {days[0]} and {days[1]}"
+    for file in selection.files:
+        if not file.occurrences and not file.names_outside_range:
+            raise FivespotError(f"{file.label} has no event {between}; check the file")
+    if selection.events:
         return
-    days = f"between {calendar.first} and {calendar.last}"
-    if left_out := source.cancelled + source.names_without_length:
-        names = ", ".join(left_out)
+    if left_out := selection.cancelled + selection.names_without_length:
         raise FivespotError(
-            f"each event of {path} {days} is cancelled or has no length: {names}; correct the file"
+            f"each event of {selection.label} {between} is cancelled or has no length: "
+            f"{', '.join(left_out)}; correct the file"
         )
-    raise FivespotError(
-        f"{path} has no event {days}; check {'--years' if source.names_outside_range else 'the file'}"
-    )
-
-
-def _require_not_ended(path: Path, calendar: EventCalendar, now: datetime) -> None:
-    _, end = calendar.covered_interval()
-    if end <= now:
-        raise FivespotError(
-            f"the last event of {path} was on {calendar.last}; export the calendar again, or to print "
-            f"these past days, add --years {calendar.first}/{calendar.last}"
-        )
+    verb = "has" if len(selection.files) == 1 else "have"
+    raise FivespotError(f"{selection.label} {verb} no event {between}; check --years")
 
 
 def _event_comments(
-    source: EventFile, calendar: EventCalendar, margins: Margins, *, is_whole: bool
+    selection: Selection, calendar: EventCalendar, margins: Margins, *, is_whole: bool
 ) -> Iterator[str]:
+    room = "" if selection.location is None else f" at {selection.location}"
     yield (
-        f"{one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
-        f"{source.source}."
+        f"{selection.name}{room}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
+        f"{selection.source}."
     )
-    if source.cancelled:
-        yield f"Cancelled, and left out: {', '.join(source.cancelled)}."
+    if selection.cancelled:
+        yield f"Cancelled, and left out: {', '.join(selection.cancelled)}."
     # A margin gives these events a length, so they are left out only without margins.
-    if source.names_without_length and not margins:
-        yield f"Without length, and left out: {', '.join(source.names_without_length)}."
+    if selection.names_without_length and not margins:
+        yield f"Without length, and left out: {', '.join(selection.names_without_length)}."
     if is_whole:
-        otherwise = "closed" if calendar.is_open_during_events or calendar.is_timetable else "open"
-        yield f"After the last day it is {otherwise} for good: renew it before, and look at what changed."
+        yield "It lends nothing on other days: renew it before the last one, and look at what changed."
     else:
         yield f"Put it into the spec of a schedule of the zone {calendar.zone}."
 
@@ -281,7 +308,7 @@ def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[Remark, .
 
 
 def _source_annotations(
-    source: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
+    source: ExchangeCalendar | Selection, calendar: SessionCalendar | EventCalendar, margins: Margins
 ) -> dict[str, str]:
     # `5spot calendar --check` reads them.
     return {

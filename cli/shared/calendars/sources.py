@@ -1,81 +1,65 @@
-"""Read the source of a calendar: an exchange, or an iCalendar file."""
+"""Read the source of a calendar: an exchange, or iCalendar files."""
 
-from datetime import date, timedelta
-from pathlib import Path
-from typing import Final
+from collections.abc import Sequence
+from datetime import timedelta
+
+import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar, exchange_calendar
-from fivespot.cli.shared.calendars.ics import EventFile, OptionMissing, event_file
-from fivespot.cli.shared.calendars.rules.coverage import days_of_events
+from fivespot.cli.shared.calendars.ics import Export, event_file, package_versions
+from fivespot.cli.shared.calendars.rules.arguments import OptionMissing
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
+from fivespot.cli.shared.calendars.rules.locations import require_location
 from fivespot.cli.shared.calendars.rules.margins import MAX_SESSION_REACH, Margins, around_sessions
-from fivespot.cli.shared.calendars.rules.origin import FIRST_YEAR, Days
+from fivespot.cli.shared.calendars.rules.origin import Days
+from fivespot.cli.shared.calendars.rules.selection import Selection
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar
-from fivespot.core.times.zones import zone
-
-_YEARS_AHEAD: Final = 3
-_TERM: Final = timedelta(weeks=18)
+from fivespot.core.times.zones import canonical, zone
 
 
 def read_events(
-    path: Path,
+    exports: Sequence[Export],
     timezone: str | None,
     days: Days,
-    during: str,
     margins: Margins,
     *,
     for_overrides: bool = False,
-) -> tuple[EventFile, EventCalendar]:
-    """Read an iCalendar file; return its events, and the calendar of open and closed times for `days`.
-
-    If `timezone` is None, the time zone is taken from the file.
-    """
+) -> Selection:
+    """Return the events of all locations on `days`. If `timezone` is None, the files have to agree on one."""
     local_zone = None if timezone is None else zone(timezone)
+    files = [
+        event_file(export, local_zone, *days, margins, for_overrides=for_overrides) for export in exports
+    ]
+    if len({canonical(str(file.zone)) for file in files}) > 1:
+        found = ", ".join(f"{file.label} in {file.zone}" for file in files)
+        raise OptionMissing(
+            f"--timezone is missing: the files would be read in different time zones ({found}); "
+            "name that of the hosts, such as --timezone Europe/London"
+        )
+    # The order of the options must not change the manifest.
+    files.sort(key=lambda file: (file.path.name, file.digest))
+    return Selection(files=tuple(files), read_by=package_versions())
+
+
+def at_location(selection: Selection, location: str | None) -> Selection:
+    """Return the events that count for a room. Raise FivespotError if a file has only those of others."""
+    if location is not None:
+        for file in selection.files:
+            if file.occurrences:
+                require_location(location, file.locations, file.label)
+    return attrs.evolve(selection, location=location)
+
+
+def event_calendar(selection: Selection, days: Days, during: str) -> EventCalendar:
+    """Return the calendar of open and closed times on `days`."""
     first, last = days
-    file = event_file(path, local_zone, first, last, margins, for_overrides=for_overrides)
-    active = during == "open"
-    return file, EventCalendar(
-        events=file.events,
-        zone=file.zone,
+    return EventCalendar(
+        events=selection.events,
+        zone=selection.zone,
         first=first,
         last=last,
-        is_open_during_events=active,
-        is_timetable=bool(file.short_names) and not active,
+        is_open_during_events=during == "open",
     )
-
-
-def days_of_file(
-    path: Path,
-    timezone: str | None,
-    margins: Margins,
-    today: date,
-    since: date | None,
-    *,
-    for_overrides: bool,
-) -> Days:
-    """Return the days from the first event of an iCalendar file to its last: the default of `--years`.
-
-    With `since`, the days begin then, and earlier events are not read.
-
-    Raises:
-        OptionMissing: its events go on for years, as in a series without an end.
-    """
-    widest_range = since or date(FIRST_YEAR, 1, 1), date(today.year + _YEARS_AHEAD, 12, 31)
-    # `during` affects only the calendar, which is not used here.
-    file, _calendar = read_events(
-        path, timezone, widest_range, "closed", margins, for_overrides=for_overrides
-    )
-    if not file.events:
-        return widest_range  # the caller reports that the file has no events
-    first, last = days_of_events(file.events, file.zone)
-    if last.year >= widest_range[1].year:
-        coming = [event for event in file.events if event.end.date() >= today]
-        start = max(days_of_events(coming, file.zone)[0], today)
-        raise OptionMissing(
-            f"--years is missing, and the events of {path} go on until {last.year} or longer; "
-            f"name the days to print, such as --years {start.year} or --years {start}/{start + _TERM}"
-        )
-    return since or first, last
 
 
 def read_sessions(

@@ -1,36 +1,13 @@
 """The parts of an iCalendar file that the packages pass over, and that are no reason to refuse the file."""
 
-import difflib
-import functools
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from typing import Any, Final
+from typing import Any
 
 from fivespot.cli.shared.calendars.guesses import name_of
 from fivespot.cli.shared.calendars.mixed_types import has_other_times
 from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
-
-TIMING: Final = (
-    "DTSTART",
-    "DTEND",
-    "DURATION",
-    "RRULE",
-    "RDATE",
-    "EXDATE",
-    "EXRULE",
-    "RECURRENCE-ID",
-    "STATUS",
-)
-
-
-@functools.lru_cache(maxsize=256)
-def intended_property(name: str) -> str:
-    """Return the timing property, such as DTSTART, that `name` seems to misspell; else empty."""
-    if name in TIMING or name.startswith("X-"):
-        return ""
-    similar = difflib.get_close_matches(name, TIMING, n=1, cutoff=0.78)
-    return similar[0] if similar else ""
 
 
 def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
@@ -52,13 +29,10 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[Remark]:
     uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
     for event in events:
         # An error without a property name belongs to a line that could not be parsed at all.
+        # `read_lines.py` has refused those of the timing.
         if broken := [why for name, why in event.errors if not name]:
             text = f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)})"
             yield warning("EventLineUnreadable", name_of(event), text, "correct that line")
-        for name in event:
-            if intended := intended_property(name):
-                text = f"{name_of(event)}: the line {one_line(name)} is left out"
-                yield warning("EventLineMisspelt", name_of(event), text, f"did you mean {intended}?")
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
         # The iCalendar libraries compare an exception with both the local and the UTC time of each

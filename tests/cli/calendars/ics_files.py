@@ -3,7 +3,10 @@
 from datetime import date
 from pathlib import Path
 
-from fivespot.cli.shared.calendars.ics import EventFile, event_file
+from fivespot.cli.shared.calendars.ics import read_export
+from fivespot.cli.shared.calendars.rules.margins import Margins
+from fivespot.cli.shared.calendars.rules.selection import Selection
+from fivespot.cli.shared.calendars.sources import read_events
 from fivespot.core.times import zones
 
 BERLIN = zones.zone("Europe/Berlin")
@@ -110,8 +113,8 @@ def written(tmp_path: Path, body: str) -> Path:
     return path
 
 
-def read(path: Path) -> EventFile:
-    return event_file(path, BERLIN, FIRST, LAST)
+def read(path: Path, timezone: str = "Europe/Berlin") -> Selection:
+    return read_events([read_export(path)], timezone, (FIRST, LAST), Margins())
 
 
 def definition(name, winter="+0300", summer="+0400"):

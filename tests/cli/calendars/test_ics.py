@@ -7,10 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.cli.shared.calendars.ics import event_file
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.times import zones
-from tests.cli.calendars.ics_files import APPLE, BERLIN, FIRST, GOOGLE, LAST, OUTLOOK, read, written
+from tests.cli.calendars.ics_files import APPLE, BERLIN, GOOGLE, OUTLOOK, read, written
 
 # Outlook: a zone with its own name, whose rules are in the file, and a meeting with exclusions.
 # Google: UTC, whole days, a series with one moved and one cancelled event, folded lines.
@@ -379,7 +377,7 @@ def test_two_definitions_of_one_zone_are_refused(tmp_path: Path) -> None:
     other = "END:VCALENDAR\nBEGIN:VCALENDAR\nVERSION:2.0\n"
     with pytest.raises(InvalidSpec, match="two different time zones have the name 'Ours'"):
         found(tmp_path, _zone("Ours", "+0300") + OURS + other + _zone("Ours", "+0500") + OURS)
-    assert len(found(tmp_path, (_zone("Ours", "+0300") + OURS) + other + _zone("Ours", "+0300") + OURS)) == 2
+    assert len(found(tmp_path, (_zone("Ours", "+0300") + OURS) + other + _zone("Ours", "+0300") + OURS)) == 1
 
 
 def test_series_of_days_may_end_at_midnight(tmp_path: Path) -> None:
@@ -407,7 +405,7 @@ def test_event_across_the_date_line_is_found(tmp_path: Path) -> None:
     """In Pago Pago, it is still 30 December when 1 January begins in Kiritimati."""
     body = "DTSTART;TZID=Pacific/Pago_Pago:20251230T233000\nDTEND;TZID=Pacific/Pago_Pago:20251231T003000\n"
     path = written(tmp_path, f"BEGIN:VEVENT\nSUMMARY:x\n{body}END:VEVENT\n")
-    (event,) = event_file(path, zones.zone("Pacific/Kiritimati"), FIRST, LAST).events
+    (event,) = read(path, "Pacific/Kiritimati").events
     assert event.start == utc(2025, 12, 31, 10, 30)
 
 

@@ -27,7 +27,8 @@ def part(name, *lines):
 
 
 def outcome(folder, body):
-    return attrs.evolve(read(written(folder, body)), source="")
+    selection = read(written(folder, body))
+    return attrs.evolve(selection, files=tuple(attrs.evolve(file, digest="") for file in selection.files))
 
 
 @pytest.mark.quick(0)
@@ -110,4 +111,43 @@ def test_unusual_file_keeps_its_times(tmp_path, subtests):
 
 def test_unused_zone_still_names_the_home(tmp_path):
     located = definition("Campus").replace("TZID:Campus", "TZID:Campus\nX-LIC-LOCATION:Asia/Tokyo")
-    assert {outcome(tmp_path, body).home for body in (UNUSED, located + event(NOON))} == {"Asia/Tokyo"}
+    assert {outcome(tmp_path, body).files[0].home for body in (UNUSED, located + event(NOON))} == {
+        "Asia/Tokyo"
+    }
+
+
+def test_misspelt_or_broken_timing_is_refused(tmp_path, subtests):
+    for line, words in (
+        ("RULE:FREQ=DAILY;COUNT=9", "write it as RRULE:value"),
+        ("REPEAT:FREQ=DAILY", "write it as RRULE:value"),
+        ("RRULE FREQ=DAILY", "write it as RRULE:value"),
+        ("WE;COUNT=4", "write it as RRULE:value"),
+        (",WE,FR", "join it to the line before"),
+        ("20260702T120000Z,20260703T120000Z", "join it to the line before"),
+        ("DTENT:20260701T150000Z", "write it as DTEND:value"),
+        ("DTEND=20260701T150000Z", "write it as DTEND:value"),
+        ("DTEND TZID=Asia/Tokyo:20260701T150000", "write it as DTEND:value"),
+        ("RDATE;TZDI=Asia/Tokyo:20260702T150000", "has the unknown parameter TZDI; write TZID"),
+    ):
+        said = f"Exam: the line {re.escape(repr(line))}.* {words}"
+        with subtests.test(line), pytest.raises(InvalidSpec, match=said):
+            outcome(tmp_path, event(NOON, line, "SUMMARY:Exam"))
+
+
+def test_other_lines_are_not_taken_for_timing(tmp_path, subtests):
+    for line in (
+        "DTSTAMP:20260101T000000Z",
+        "X-RRULE:FREQ=DAILY",
+        "DESCRIPTION:COUNT=30 seats\nDuration of the exam is two hours",
+        "LOCATION;VALUE=DATE:Hall",
+    ):
+        with subtests.test(line):
+            assert len(outcome(tmp_path, event(NOON, line)).events) == 1
+
+
+@pytest.mark.parametrize("rule", ["RULE:FREQ=WEEKLY", "RRULE FREQ=WEEKLY"])
+def test_broken_series_is_refused_until_it_is_over(tmp_path, rule):
+    start = "DTSTART:20250701T120000Z"
+    assert outcome(tmp_path, event(start, f"{rule};COUNT=3")).events == ()
+    with pytest.raises(InvalidSpec, match="is misspelt or broken"):
+        outcome(tmp_path, event(start, f"{rule};COUNT=40"))

@@ -52,7 +52,7 @@ def test_file_ignores_the_zones_of_the_system(tmp_path, wrong_system_zones, body
 
 @pytest.mark.quick(0)
 def test_exchange_ignores_the_zones_of_the_system(wrong_system_zones):
-    command = ("calendar", "XNYS", "--years", "2026")
+    command = ("calendar", "XNYS", "--during=open", "--years", "2026")
     done = process(*command, env={"PYTHONTZPATH": str(wrong_system_zones)})
     assert "09:30" in done.out
     assert done.out == run(*command).out

@@ -1,20 +1,18 @@
 """Warn where the events of a calendar do not fit its range of days: cut events, and times without any."""
 
 from collections.abc import Collection, Iterator
-from datetime import date, datetime, timedelta
-from itertools import pairwise
+from datetime import date, timedelta
 from typing import Final
 from zoneinfo import ZoneInfo
 
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent, EventCalendar
+from fivespot.cli.shared.calendars.rules.known_days import Span
 from fivespot.cli.shared.calendars.rules.origin import Days
-from fivespot.core.library.intervals import interval_of_days, merged
+from fivespot.core.library.intervals import interval_of_days
 from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.schedule.calendar_end import WARN_BEFORE_END
 
 _DAY: Final = timedelta(days=1)
-_LONG_GAP: Final = timedelta(days=60)
-"""Longer than the holidays within a term."""
 
 
 def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
@@ -25,70 +23,42 @@ def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
     return start.astimezone(zone).date(), end.astimezone(zone).date()
 
 
-def last_event_remarks(calendar: EventCalendar, *, is_schedule: bool) -> Iterator[Remark]:
-    """Yield a remark that names the day on which the last event ends, unless that is after `calendar.last`.
+def last_event_remarks(calendar: EventCalendar, span: Span, *, is_schedule: bool) -> Iterator[Remark]:
+    """Yield a remark that names the day on which the calendar's last event ends.
 
-    It is a warning if the command writes a whole schedule (`is_schedule`), and the events end more than
-    `WARN_BEFORE_END` before `calendar.last`. The alert for an expiring schedule would then come too late.
+    It is a warning if a whole schedule (`is_schedule`) claims more than `WARN_BEFORE_END` after the last
+    class of all locations (`span`). The alert for an expiring schedule would then come too late. Such days
+    are usual after a freeze of whole days.
     """
-    if not calendar.events:
-        return
     _, last = days_of_events(calendar.events, calendar.zone)
-    if is_schedule and calendar.last - last > WARN_BEFORE_END:
+    if is_schedule and span.has_short_event and calendar.last - span.last > WARN_BEFORE_END:
         yield warning(
             "DaysAfterLastEvent",
             "",
-            f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
-            f"and is {_state_without_events(calendar)} on them",
-            f"if the file has only one term, leave out --years, or write --years {calendar.first}/{last}, "
-            "so that lint and the alert warn before the next term",
+            f"the last event ends on {span.last}, but the schedule claims to know the days until "
+            f"{calendar.last}, and is {_state_without_events(calendar)} on them",
+            "if the export lacks the next term, let --years end before that term",
         )
+    elif is_schedule:
+        text = f"the schedule's last event ends on {last}, and it lends nothing after {calendar.last}"
+        yield note("LastEvent", "", text, "to choose its days, use --years")
     elif last <= calendar.last:
         yield note("LastEvent", "", f"on these days, the last event ends on {last}")
 
 
-def gap_remarks(calendar: EventCalendar, now: datetime, *, has_years: bool) -> Iterator[Remark]:
-    """Yield a remark on the next long time between two events, if there is one.
-
-    One late event, such as a resit exam, moves the end of a term's calendar, and so the warnings before that
-    end. The remark is only a note if the user has chosen the days (`has_years`).
-    """
-    busy = merged((event.start, event.end) for event in calendar.events)
-    long_gaps = [
-        (start, end) for (_, start), (end, _) in pairwise(busy) if end - start > _LONG_GAP and end > now
-    ]
-    if not long_gaps:
-        return
-    start, end = long_gaps[0]
-    last_busy_day = (start - timedelta.resolution).astimezone(calendar.zone).date()
-    next_busy_day = end.astimezone(calendar.zone).date()
-    empty_days = (next_busy_day - last_busy_day).days - 1
-    yield (note if has_years else warning)(
-        "LongGapInEvents",
-        "",
-        f"there is no event on the {empty_days} days between {last_busy_day} and {next_busy_day}, "
-        f"so the schedule is {_state_without_events(calendar)} then",
-        f"if the file lacks the events of that time, write --years {calendar.first}/{last_busy_day}, "
-        "to be warned before it",
-    )
-
-
-def later_term_warnings(first: date, today: date) -> Iterator[Remark]:
-    """Yield a warning if the schedule's first day is in the future.
-
-    Applying it now may replace the schedule of a teaching term that has not ended.
-    """
-    if first > today:
+def later_start_warnings(calendar: EventCalendar, today: date) -> Iterator[Remark]:
+    """Yield a warning if the first day of a whole schedule is ahead."""
+    if calendar.first > today:
+        text = f"the schedule knows no day before {calendar.first}, so it lends nothing until then"
         remedy = (
-            "if it replaces that of a running term, apply it after the last class, or read both terms: "
-            "cat this-term.ics next-term.ics > both.ics"
+            "if a term is running, add its export with another --ics. If no event is missing from today on, "
+            f"write --years {today}/{calendar.last}"
         )
-        yield warning("CalendarBeginsLater", "", f"the schedule knows no event before {first}", remedy)
+        yield warning("CalendarBeginsLater", "", text, remedy)
 
 
-def coverage_warnings(calendar: EventCalendar) -> Iterator[Remark]:
-    """Yield warnings on events that are cut at an end of the days, and on whole years without an event."""
-    yield from _cut_event_warnings(calendar)
+def empty_year_warnings(calendar: EventCalendar) -> Iterator[Remark]:
+    """Yield a warning on whole years without an event."""
     # The years whose days from January 1 to December 31 all lie in the range.
     whole_years = range((calendar.first - _DAY).year + 1, (calendar.last + _DAY).year)
     if not calendar.events:
@@ -105,7 +75,8 @@ def _state_without_events(calendar: EventCalendar) -> str:
     return "closed" if calendar.is_open_during_events else "open"
 
 
-def _cut_event_warnings(calendar: EventCalendar) -> Iterator[Remark]:
+def cut_event_warnings(calendar: EventCalendar) -> Iterator[Remark]:
+    """Yield warnings on events that cross an end of the days. Overrides do not close the days beyond it."""
     begins, ends = calendar.covered_interval()
     if cut := [event for event in calendar.events if event.start < begins < event.end]:
         first, _ = days_of_events(cut, calendar.zone)

@@ -61,9 +61,6 @@ class EventCalendar:
         last: the last day, included.
         is_open_during_events: whether the schedule is open during the events and closed otherwise; else the
             reverse.
-        is_timetable: whether the schedule is closed during events, and one of them is shorter than a day.
-            Classes go on after the last known one, so such a schedule ends with `last`. A freeze is over
-            then, so its schedule stays open.
     """
 
     events: tuple[CalendarEvent, ...]
@@ -71,7 +68,6 @@ class EventCalendar:
     first: date
     last: date
     is_open_during_events: bool
-    is_timetable: bool = False
 
     def covered_interval(self) -> Interval:
         """Return the interval that the calendar covers: from the start of `first` to the end of `last`."""
@@ -90,7 +86,8 @@ class EventCalendar:
 def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, Any]:
     """Return the spec of a TimeBasedSpotSchedule that opens and closes by the calendar's events.
 
-    `alone` is False if the caller copies only the overrides into another schedule, which has its own windows.
+    It knows only the calendar's days. `alone` is False if the caller copies only the overrides into another
+    schedule, which has its own windows and days.
 
     Raises:
         InvalidSpec: no override can express the events of a day. The error names the day and its events.
@@ -121,9 +118,13 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
             "name fewer days with --years"
         )
         raise InvalidSpec("years", f"{calendar.first}/{calendar.last}", remedy)
-    # No `validFrom`: a schedule for the next term is applied in the vacation, and has to lend until then.
-    end = {"validThrough": calendar.last.isoformat()} if calendar.is_timetable and alone else {}
-    spec = {"timezone": str(calendar.zone), **end, "windows": windows, "overrides": entries}
+    known = {"validFrom": str(calendar.first), "validThrough": str(calendar.last), "otherDaysUnknown": True}
+    spec = {
+        "timezone": str(calendar.zone),
+        **(known if alone else {}),
+        "windows": windows,
+        "overrides": entries,
+    }
     _require_exact(spec, calendar, by_day)
     return spec
 

@@ -16,9 +16,11 @@ from fivespot.core.names import (
     CALENDAR_ANNOTATION,
     CALENDAR_DAYS,
     CALENDAR_DURING,
+    CALENDAR_LOCATION,
     CALENDAR_MARGINS,
     CALENDAR_SOURCE,
 )
+from fivespot.core.texts.phrases import one_line
 
 DURING_CHOICES: Final = ("closed", "open")
 """The values of `--during`: the state of a schedule while an event or a session lasts."""
@@ -60,7 +62,7 @@ def is_whole_years(days: Days) -> bool:
 
 @attrs.frozen
 class CalendarOrigin:
-    """A generated schedule. `calendar` is the name of its exchange or of its iCalendar file."""
+    """A generated schedule. `calendar` names its exchange, or its iCalendar files."""
 
     provider: Provider
     calendar: str
@@ -68,10 +70,15 @@ class CalendarOrigin:
 
     @property
     def file(self) -> str | None:
-        """The name of the iCalendar file that the schedule was made from; None for an exchange."""
+        """The `recorded_name` of the files that the schedule was made from; None for an exchange."""
         of_exchange = self.annotations.get(CALENDAR_SOURCE, "").startswith("exchange_calendars")
         # A schedule from a file always has CALENDAR_DURING. An exchange's has it only for `--during closed`.
-        return self.calendar if CALENDAR_DURING in self.annotations and not of_exchange else None
+        return one_line(self.calendar) if CALENDAR_DURING in self.annotations and not of_exchange else None
+
+    @property
+    def location(self) -> str | None:
+        """The recorded `--location`."""
+        return self.annotations.get(CALENDAR_LOCATION)
 
     def options(self) -> tuple[Days, str, Margins]:
         """Return the recorded `--years`, `--during` and margins. Raise InvalidSpec if one is invalid."""
