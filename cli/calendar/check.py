@@ -10,7 +10,7 @@ from typing import Final
 import attrs
 import click
 
-from fivespot.cli.shared.calendars.ics import read_export
+from fivespot.cli.shared.calendars.ics import read_exports
 from fivespot.cli.shared.calendars.remarks import event_warnings
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
 from fivespot.cli.shared.calendars.rules.margins import Margins
@@ -59,7 +59,7 @@ def compare_manifest(path: str, ics: Sequence[Path]) -> None:
     for origin in chosen:
         if (end := calendar_end(origin.provider.body)) and (ending := end.warning(datetime.now(UTC))):
             _echo_about(origin, [ending])
-    exports = [read_export(file) for file in ics]
+    exports = read_exports(ics) if ics else []
 
     @functools.cache  # the schedules of many rooms come from one export
     def read(timezone: str, days: Days, margins: Margins) -> Selection:
@@ -81,7 +81,7 @@ def _choose_schedules(
     origins: list[CalendarOrigin], path: str, ics: Sequence[Path]
 ) -> tuple[list[CalendarOrigin], str]:
     """Return the schedules to compare, and the names of the calendars of all other schedules."""
-    file_name = recorded_name(ics) if ics else None  # `origin.file` is also None for an exchange
+    file_name = recorded_name(file.name for file in ics) if ics else None  # None for an exchange
     chosen = [origin for origin in origins if origin.file == file_name]
     other_sources = "; ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
     if chosen:

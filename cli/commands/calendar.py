@@ -211,7 +211,7 @@ def _of_events(
 ) -> Conversion:
     if namespace is not None and name is None:
         raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
-    with _reading(recorded_name(paths)):
+    with _reading(recorded_name(path.name for path in paths)):
         if name is None:
             made = ics_overrides(
                 paths, location=location, years=years, timezone=timezone, during=during, margins=margins

@@ -1,6 +1,7 @@
 """Events from iCalendar files (RFC 5545). The packages of the extra `5spot[ical]` expand the recurrences."""
 
 import hashlib
+import os
 import warnings
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
@@ -30,8 +31,11 @@ from fivespot.cli.shared.calendars.unread import unread_parts
 from fivespot.cli.shared.calendars.zone_rules import apply_own_zones, own_zones, zones_of_the_package
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.intervals import interval_of_days
+from fivespot.core.public.arguments import one_or_many
 from fivespot.core.texts.phrases import one_line
 from fivespot.core.times import zones
+
+type Paths = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
 
 _PACKAGES: Final = ("icalendar", "recurring-ical-events")
 _DAY: Final = timedelta(days=1)
@@ -50,8 +54,15 @@ class Export:
     body: bytes = attrs.field(repr=False)
 
 
-def read_export(path: Path) -> Export:
-    """Read a file. Raise InvalidSpec if that fails, or if it is too large."""
+def read_exports(path: Paths) -> list[Export]:
+    """Read one or more files. Raise InvalidSpec if that fails, or if one is too large."""
+    paths = list(one_or_many("path", path, str | os.PathLike, "the path of an iCalendar file"))
+    if not paths:
+        raise InvalidSpec("path", paths, "name at least one iCalendar file")
+    return [_read_export(Path(each)) for each in paths]
+
+
+def _read_export(path: Path) -> Export:
     try:
         with path.open("rb") as file:
             body = file.read(MAX_BYTES + 1)
@@ -144,7 +155,8 @@ def event_file(
     range_start, range_end = interval_of_days(first, last, zone)
     found = [(place, each) for place, each in found if _touches(each.event, range_start, range_end)]
     return EventFile(
-        path=path,
+        name=one_line(path.name),
+        label=one_line(str(path)),
         digest=f"sha256:{hashlib.sha256(export.body).hexdigest()}",
         occurrences=tuple(sorted(occurrence for _, occurrence in found)),
         names_outside_range=_labels_without_occurrence(source.labels, {place for place, _ in found}),

@@ -178,8 +178,8 @@ def _properties_of(lines: list[str]) -> dict[str, str]:
     """Return the values of an event's own properties. Those of a repeated property are joined by blanks.
 
     Nested components such as alarms are skipped. The key `RANGE` is added if the event changes all later
-    occurrences, too (THISANDFUTURE). A misspelt or broken line of the timing counts as it is meant, so that a
-    series with such a line is not dropped as a past event, and is refused later.
+    occurrences, too (THISANDFUTURE). A misspelt or broken line of the timing gets its intended name.
+    Else a series with such a line would be dropped as a past event, instead of being refused.
     """
     properties: dict[str, list[str]] = {}
     depth = 0

@@ -19,7 +19,7 @@ from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.selection import EventFile, Selection
 from fivespot.core.errors import FivespotError
 from fivespot.core.public.remarks import Remark, by_severity, note, warning
-from fivespot.core.texts.phrases import join_first_names, one_line
+from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.zones import canonical
 
 _MAX_NAMED: Final = 10
@@ -101,7 +101,7 @@ def _event_notes(selection: Selection) -> Iterator[Remark]:
 
 def _zone_warnings(file: EventFile, *, has_timezone: bool, has_name: bool) -> Iterator[Remark]:
     """Yield a warning if the schedule's time zone may be wrong."""
-    name = one_line(file.path.name)
+    name = file.name
     if file.home_is_guessed:
         if not has_timezone and (file.needs_zone or not has_name):
             text = (

@@ -8,7 +8,7 @@ from typing import Any, Final, Literal
 import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar
-from fivespot.cli.shared.calendars.ics import Export, read_export
+from fivespot.cli.shared.calendars.ics import Export, Paths, read_exports
 from fivespot.cli.shared.calendars.remarks import attach_remarks, event_remarks
 from fivespot.cli.shared.calendars.rules import arguments
 from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule, Conversion
@@ -98,7 +98,7 @@ def exchange_schedule(
 
 
 def ics_schedule(
-    path: arguments.Paths,
+    path: Paths,
     *,
     name: str,
     namespace: str | None = None,
@@ -122,7 +122,7 @@ def ics_schedule(
         location: only the events of this room count, and those without a location. It matches whole words,
             in any case.
         years: `2027`, `"2026-2027"`, or the first and the last date. By default, from the first event to
-            the last; from the day before `at`, if the earlier events cannot be converted.
+            the last; without those before yesterday, if they cannot be converted.
         timezone: the IANA name of the hosts' zone. By default the one zone that the files name; UTC if
             each time has its own zone.
         during: whether the schedule is `closed` or `open` during the events.
@@ -136,7 +136,6 @@ def ics_schedule(
             `timezone`, because they name no single zone; or `years`, because their events do not show for
             which days they are complete, or have ended before `at`.
     """
-    paths = arguments.checked_paths(path)
     require_type("timezone", timezone, str | None, "a name such as Europe/Berlin, or None")
     arguments.require_during(during)
     request = _EventRequest(
@@ -148,11 +147,11 @@ def ics_schedule(
         margins=arguments.checked_margins(before, after),
         now=_instant(at),
     )
-    return _convert_events([read_export(each) for each in paths], request)
+    return _convert_events(read_exports(path), request)
 
 
 def ics_overrides(
-    paths: arguments.Paths,
+    paths: Paths,
     *,
     location: str | None,
     years: Days | None,
@@ -170,7 +169,7 @@ def ics_overrides(
         margins=margins,
         now=_instant(None),
     )
-    whole = _convert_events([read_export(each) for each in arguments.checked_paths(paths)], request)
+    whole = _convert_events(read_exports(paths), request)
     overrides = {"overrides": whole.manifest["spec"]["overrides"]}
     return Conversion(manifest=overrides, comments=whole.comments, remarks=whole.remarks)
 

@@ -37,7 +37,7 @@ def read_events(
             "name that of the hosts, such as --timezone Europe/London"
         )
     # The order of the options must not change the manifest.
-    files.sort(key=lambda file: (file.path.name, file.digest))
+    files.sort(key=lambda file: (file.name, file.digest))
     return Selection(files=tuple(files), read_by=package_versions())
 
 

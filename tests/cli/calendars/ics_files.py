@@ -3,7 +3,7 @@
 from datetime import date
 from pathlib import Path
 
-from fivespot.cli.shared.calendars.ics import read_export
+from fivespot.cli.shared.calendars.ics import read_exports
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.selection import Selection
 from fivespot.cli.shared.calendars.sources import read_events
@@ -114,7 +114,7 @@ def written(tmp_path: Path, body: str) -> Path:
 
 
 def read(path: Path, timezone: str = "Europe/Berlin") -> Selection:
-    return read_events([read_export(path)], timezone, (FIRST, LAST), Margins())
+    return read_events(read_exports(path), timezone, (FIRST, LAST), Margins())
 
 
 def definition(name, winter="+0300", summer="+0400"):

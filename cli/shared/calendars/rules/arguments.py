@@ -1,34 +1,21 @@
 """Check the arguments of the library's calendar functions. Errors name the argument."""
 
-import os
-from collections.abc import Iterable
 from datetime import date, datetime, timedelta
-from pathlib import Path
 
 from fivespot.cli.shared.calendars.rules.locations import words_of
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.origin import DURING_CHOICES, Days, read_days
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.library.fleet import third_party_problems
-from fivespot.core.public.arguments import one_or_many, require_type, wrong_type
+from fivespot.core.public.arguments import require_type, wrong_type
 from fivespot.core.texts.phrases import one_line
 
 type Years = int | str | tuple[date, date]
 """2027, a text of `--years`, or the first and the last day."""
-type Paths = str | os.PathLike[str] | Iterable[str | os.PathLike[str]]
 
 
 class OptionMissing(FivespotError):  # noqa: N818 - a fact about the arguments
     """The files do not tell their time zone or their days, so the caller has to."""
-
-
-def checked_paths(path: Paths) -> list[Path]:
-    """Return one or more paths."""
-    named = one_or_many("path", path, str | os.PathLike, "the path of an iCalendar file")
-    paths = [Path(each) for each in named]
-    if not paths:
-        raise InvalidSpec("path", paths, "name at least one iCalendar file")
-    return paths
 
 
 def checked_location(location: str | None) -> str | None:

@@ -6,7 +6,6 @@ location is chosen among occurrences, because one class of a series can move to 
 
 from collections.abc import Iterable
 from functools import cached_property
-from pathlib import Path
 from zoneinfo import ZoneInfo
 
 import attrs
@@ -50,7 +49,8 @@ class EventFile:
     """The occurrences of a file in a range of days.
 
     Attributes:
-        path: as the user has named it.
+        name: the name of the file, without its folder.
+        label: the path as the user has written it, for a message.
         digest: the hash of the file, such as `sha256:...`.
         names_outside_range: names and first dates of the file's events that have no occurrence in these days.
         unread_part_warnings: warnings on other parts of the file.
@@ -60,7 +60,8 @@ class EventFile:
         needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
     """
 
-    path: Path
+    name: str
+    label: str
     digest: str
     occurrences: tuple[Occurrence, ...]
     names_outside_range: tuple[str, ...]
@@ -71,19 +72,14 @@ class EventFile:
     needs_zone: bool
 
     @property
-    def label(self) -> str:
-        """The path, for a message."""
-        return one_line(str(self.path))
-
-    @property
     def locations(self) -> set[str]:
         """The locations that its occurrences name."""
         return {location for occurrence in self.occurrences for location in occurrence.locations}
 
 
-def recorded_name(paths: Iterable[Path]) -> str:
-    """Return the names of files as a schedule records them: sorted, and without their folders."""
-    return ", ".join(sorted(one_line(path.name) for path in paths))
+def recorded_name(file_names: Iterable[str]) -> str:
+    """Return the names of files as a schedule records them. Their order does not matter."""
+    return ", ".join(sorted(map(one_line, file_names)))
 
 
 @attrs.frozen(kw_only=True)
@@ -100,7 +96,7 @@ class Selection:
     @property
     def name(self) -> str:
         """The `recorded_name` of the files."""
-        return recorded_name(file.path for file in self.files)
+        return recorded_name(file.name for file in self.files)
 
     @property
     def label(self) -> str:
