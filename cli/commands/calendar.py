@@ -170,6 +170,8 @@ def command(
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
         made = _of_exchange(exchange, years, name, namespace, during=during or "open", margins=margins)
     echo_remarks(made.remarks)
+    if output == "yaml" and "kind" in made.manifest:  # users paste the overrides into a manifest
+        click.echo("---")
     for comment in made.comments:
         click.echo(f"# {comment}", err=output == "json")  # JSON has no comments
     if output == "json":

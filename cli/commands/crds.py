@@ -8,7 +8,7 @@ import yaml
 
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.printing.files import write
-from fivespot.cli.shared.printing.output import echo_json_list
+from fivespot.cli.shared.printing.output import echo_documents, echo_json_list
 from fivespot.core.api.json_schema import json_schema
 from fivespot.core.api.kinds import Kind, crd, kinds
 lazy from fivespot.core.api.allowed import AllowedGroups
@@ -47,7 +47,7 @@ def command(output: str | None, schemas: Path | None, allowed: AllowedGroups) ->
     if output == "json":
         echo_json_list(map(crd, all_kinds))
     elif output == "yaml" or (output is None and schemas is None):
-        click.echo("---\n".join(text_of(kind) for kind in all_kinds), nl=False)
+        echo_documents(map(text_of, all_kinds))
     elif output is not None:
         for kind in all_kinds:
             write(Path(output) / file_name(kind), text_of(kind))

@@ -35,7 +35,7 @@ def test_calendar_prints_a_valid_manifest_with_its_source(tmp_path: Path) -> Non
     assert annotations["5spot.finos.org/calendar"] == "XNYS"
     assert annotations["5spot.finos.org/calendar-source"].startswith("exchange_calendars 4.")
     assert annotations["5spot.finos.org/calendar-days"] == "2026-01-01/2027-12-31"
-    assert text.startswith("# XNYS, 2026-01-01 to 2027-12-31: 502 sessions, by exchange_calendars 4.")
+    assert text.startswith("---\n# XNYS, 2026-01-01 to 2027-12-31: 502 sessions, by exchange_calendars 4.")
     # Some YAML readers convert unquoted dates.
     assert 'start: "09:30"' in text
     assert '- "2026-12-25"' in text

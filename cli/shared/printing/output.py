@@ -70,7 +70,15 @@ def echo_manifests(objects: Iterable[Any], output: str) -> None:
     if output == "json":
         echo_json_list(objects)
     else:
-        click.echo("---\n".join(map(yaml_text, objects)), nl=False)
+        echo_documents(map(yaml_text, objects))
+
+
+def echo_documents(texts: Iterable[str]) -> None:
+    """Print YAML documents, each after a line `---`.
+
+    The first needs one, too: if a script appends two outputs, kubectl would silently merge two objects.
+    """
+    click.echo("".join(f"---\n{text}" for text in texts), nl=False)
 
 
 def echo_yaml(value: Any) -> None:
