@@ -11,6 +11,7 @@ if sys.platform == "win32":
 
 from fivespot._version import VERSION
 from fivespot.adapters.help import HintingGroup, keep_words_whole
+from fivespot.adapters.repeated_options import checked_repeats
 from fivespot.agent.commands import match, owner_first, pack, run, status_and_request
 from fivespot.agent.commands.check import command as check
 from fivespot.agent.commands.install import command as install
@@ -32,7 +33,17 @@ GUESSES = {
 keep_words_whole()
 
 
-@click.group(cls=HintingGroup, guesses=GUESSES, context_settings=SETTINGS)
+class _Commands(HintingGroup):
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name, command, rest = super().resolve_command(ctx, args)
+        if command is not None and not ctx.resilient_parsing:
+            checked_repeats(ctx, command, rest)  # without a warning: our own unit may repeat --log-format
+        return name, command, rest
+
+
+@click.group(cls=_Commands, guesses=GUESSES, context_settings=SETTINGS)
 @click.version_option(VERSION, prog_name="5spot-agent", message="%(prog)s %(version)s")
 @click.pass_context
 def cli(context: click.Context) -> None:

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 import click
 
 from fivespot.adapters.help import HintingGroup
+from fivespot.adapters.repeated_options import checked_repeats
 lazy from fivespot.cli.shared.printing.remarks import echo_remark
 lazy from fivespot.core.public.remarks import warning
 
@@ -31,28 +32,6 @@ class Lazy(NamedTuple):
         if not isinstance(command, click.Command):
             raise TypeError(f"{self.target} is not a command")
         return command
-
-
-def _repeated_options(parent: click.Context, command: click.Command, args: list[str]) -> list[str]:
-    """Return the options that take one value, but are given several times in `args`.
-
-    Click silently drops all values but the last.
-    """
-    # The new context inherits the names of the help option from `parent`. Click builds that option once, and
-    # caches it in the command. Without `parent`, the command would keep only the default name, `--help`.
-    ctx = click.Context(command, parent, resilient_parsing=True)
-    _, remaining_args, params_as_given = command.make_parser(ctx).parse_args(list(args))
-    if isinstance(command, click.Group) and remaining_args:
-        subcommand = command.get_command(ctx, remaining_args[0])
-        if subcommand:
-            return _repeated_options(ctx, subcommand, remaining_args[1:])
-    return [
-        param.opts[0]
-        for param in command.params
-        if isinstance(param, click.Option)
-        and not (param.multiple or param.is_flag)
-        and params_as_given.count(param) > 1
-    ]
 
 
 class LazyGroup(HintingGroup):
@@ -80,10 +59,10 @@ class LazyGroup(HintingGroup):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Find the command, and warn of repeated options."""
+        """Find the command, and refuse repeated options or warn of them."""
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
-            for option in _repeated_options(ctx, command, rest):
+            for option in checked_repeats(ctx, command, rest):
                 echo_remark(
                     warning("OptionRepeated", option, f"{option} takes one value; only the last one applies")
                 )

@@ -12,10 +12,10 @@ from tests.cli.calendar_runs import ZONE, defined, event, other_remarks
 from tests.cli.running import Ended, one_line, run
 
 
-def convert(folder: Path, body: str, *arguments: str) -> Ended:
+def convert(folder: Path, body: str, *arguments: str, years: str = "2027") -> Ended:
     path = folder / "a.ics"
     path.write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR\n")
-    return run("calendar", "--ics", path, "--name", "a", "--years", "2027", *arguments)
+    return run("calendar", "--ics", path, "--name", "a", "--years", years, *arguments)
 
 
 EXAM = event("DTSTART:20270601", "Exam")
@@ -80,7 +80,7 @@ def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
 
 
 def test_years_without_events_are_named_also_by_check(tmp_path: Path) -> None:
-    done = convert(tmp_path, FREEZE, *ZONE, "--years", "2026-2029")
+    done = convert(tmp_path, FREEZE, *ZONE, years="2026-2029")
     (tmp_path / "a.yaml").write_text(done.out)
     for ended in (done, run("calendar", "--check", tmp_path / "a.yaml", "--ics", tmp_path / "a.ics")):
         assert (ended.status, "in 2026, 2028, 2029," in ended.remark("YearWithoutEvents").text) == (0, True)

@@ -2,6 +2,7 @@
 
 import html
 import json
+import os
 import re
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -42,7 +43,7 @@ def kubeconfig(tmp_path: Path) -> Iterator[Path]:
 
 
 def typed(line: str, kubeconfig: Path, *more: str) -> Ended:
-    return run(*line.split(), "--kubeconfig", kubeconfig, "--kubeconfig", kubeconfig, *more)
+    return run(*line.split(), "--kubeconfig", os.devnull, "--kubeconfig", kubeconfig, *more)
 
 
 def words(text: str) -> str:

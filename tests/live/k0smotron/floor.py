@@ -49,7 +49,8 @@ class Floor(InThread):
 
     def restart_controller(self, *, replace_after: str) -> None:
         """Restart the controller with another wait before it replaces a failing Machine."""
-        self.world.controller.command = [*self.world.controller.command, "--replace-after", replace_after]
+        others = [word for word in self.world.controller.command if not word.startswith("--replace-after=")]
+        self.world.controller.command = [*others, f"--replace-after={replace_after}"]
         self.world.crash_controller()
 
     def _watches(self, gateway: Gateway, child: Gateway) -> Iterator[Job]:
