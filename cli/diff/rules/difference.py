@@ -13,6 +13,7 @@ from fivespot.cli.diff.rules.lost_freezes import lost_freezes
 from fivespot.cli.diff.rules.possible_answers import MAX_COMBINED_UNKNOWNS, scenarios
 from fivespot.cli.diff.rules.protection import Loss, compare_protection
 from fivespot.cli.diff.rules.right_now import Explained, held_answers, leaving, with_answers
+from fivespot.cli.diff.rules.watching_agents import with_watching_agents
 from fivespot.cli.shared.views.rules.activity import Activity
 from fivespot.cli.shared.views.rules.days import Day, local_days
 from fivespot.cli.shared.views.rules.timelines import Timeline, machine_hours, main_zone, timelines
@@ -123,8 +124,8 @@ def compare(
 
     Days are counted in `timezone`; by default, in the zone of most machines that change.
     """
-    old = read_by(old, start)
-    new = read_by(new, start)
+    old = with_watching_agents(read_by(old, start))
+    new = with_watching_agents(read_by(new, start))
     difference = _with_edits(_compare_lent_time(old, new, start, end, timezone), old, new)
     possible = _effects_of_other_answers(old, new, difference)
     remarks = (

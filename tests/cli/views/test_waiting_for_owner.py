@@ -168,6 +168,26 @@ def test_diff_opens_a_waiting_node_without_away_for(server: FakeApi, tmp_path: P
     assert [it["machine"] for it in found["joinNow"]] == ["default/waiting"]
 
 
+def test_diff_counts_hosts_whose_agents_cannot_report(tmp_path: Path, subtests: pytest.Subtests) -> None:
+    toggle, waiting = fleet()["toggle"], fleet()["waiting"]
+    others = [each for each in waiting["status"]["conditions"] if each["type"] != "Ready"]
+    not_ready = {"type": "Ready", "status": "False", "reason": "NodeNotReady", "message": "off"}
+    machines = {name: fleet()[name] for name in FAULTY}
+    machines["off"] = builders.changed(waiting, {"status.conditions": [*others, not_ready]})
+
+    def lost(machine: Manifest) -> object:
+        old = written(tmp_path, toggle, machine, name="old.yaml")
+        new = written(tmp_path, toggle, builders.changed(machine, {"spec.enabled": False}))
+        report = json.loads(run("diff", old, new, "--from", NOW.isoformat(), "-o", "json").out)
+        return [group["lost"] for group in report["groups"]]
+
+    with_agent = lost(waiting)
+    assert with_agent
+    for name, machine in machines.items():
+        with subtests.test(name):
+            assert lost(machine) == with_agent
+
+
 def test_opening_for_good_names_the_keep_that_it_ends() -> None:
     node = {"metadata": {"name": "kept", "annotations": KEPT}, "spec": {}}
     assert one_line("\n".join(cleanup_notes([cleanup_of(node, None, [])], [], done=False)), "owner's", END)
