@@ -14,6 +14,8 @@ import attrs
 
 from fivespot.adapters.files.foreign import is_meant_as_ours, names_our_kind
 from fivespot.adapters.files.paths import Text, read_file, read_files
+from fivespot.adapters.files.unreadable import Unreadable
+from fivespot.adapters.files.yaml import read_text
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import Document
 from fivespot.core.public.remarks import Remark, warning
@@ -28,6 +30,8 @@ _EDITS_OF_ALL: Final = (
 _SOURCES: Final = ("generators", "helmCharts")
 _PLAIN_NAME: Final = re.compile("[A-Za-z0-9]+")
 """In a patch's target, any other kind is a regular expression."""
+_REPLACES_IN_ALL: Final[Mapping[str, Any]] = {"targets": [{"select": {}}]}
+"""Stands for a replacement that we cannot read."""
 _REMOTE: Final = re.compile(r"\w+://|git@|[\w-]+(?:\.[\w-]+)+/")
 _REMEDY: Final = "use -k, or kustomize=True, with the folder of the kustomization that you deploy"
 
@@ -47,7 +51,7 @@ class Kustomization:
 
     def entries(self, *keys: str) -> list[Any]:
         """Return the entries of the lists with these keys."""
-        return [each for key in keys if isinstance(found := self.body.get(key), list) for each in found]
+        return [each for key in keys for each in _list_at(self.body, key)]
 
     def resources(self, keys: Sequence[str] = _LISTS) -> list[Path]:
         """Return the real path of each file and folder that it lists."""
@@ -59,7 +63,7 @@ class Kustomization:
 
     def file_of(self, patch: object) -> Path | None:
         """Return the real path of a patch's file; None for an inline patch."""
-        name = patch.get("path") if isinstance(patch, Mapping) else patch
+        name = _field(patch, "path") if isinstance(patch, Mapping) else patch
         return self._path(name) if isinstance(name, str) and os.path.isfile(self._path(name)) else None
 
     def _path(self, name: str) -> Path:
@@ -124,31 +128,60 @@ def _below(root: Kustomization, by_folder: Mapping[Path, Kustomization]) -> set[
 
 def _editing_keys(kustomization: Kustomization, reached: Sequence[Document]) -> Iterator[str]:
     for key in _PATCHES:
-        for patch in kustomization.entries(key):
+        patches = _replacements(kustomization) if key == "replacements" else kustomization.entries(key)
+        for patch in patches:
             if _is_about_our_kind(kustomization, patch) or (reached and _may_select_any_kind(patch)):
                 yield key
     for key in _EDITS_OF_ALL:
-        value = kustomization.body.get(key)
+        value = _field(kustomization.body, key)
         changed = (it for it in reached if key != "namespace" or value_at(it.body, "metadata", key) != value)
         if value and any(changed):
             yield key
 
 
+def _replacements(kustomization: Kustomization) -> Iterator[object]:
+    """Yield the inline replacements, and those of the files. A file has one, or a list."""
+    for entry in kustomization.entries("replacements"):
+        if (path := kustomization.file_of(entry)) is None:
+            yield entry
+            continue
+        text = read_file(str(path))
+        if not isinstance(text, Text) or text.fault:
+            yield _REPLACES_IN_ALL
+            continue
+        for document in read_text(text.content):
+            value = _REPLACES_IN_ALL if isinstance(document, Unreadable) else document[0]
+            yield from value if isinstance(value, list) else [value]
+
+
 def _is_about_our_kind(kustomization: Kustomization, patch: object) -> bool:
     # A target decides alone: a patch of a ClusterRole or a CRD may name our kinds, too.
-    if isinstance(kind := value_at(patch, "target", "kind"), str):
-        return names_our_kind(kind) or "5spot" in str(value_at(patch, "target", "group"))
-    if (targets := value_at(patch, "targets")) is not None:  # a replacement only reads its source
+    if isinstance(kind := _field(patch, "target", "kind"), str):
+        return names_our_kind(kind) or "5spot" in str(_field(patch, "target", "group"))
+    if (targets := _field(patch, "targets")) is not None:  # a replacement only reads its source
         return names_our_kind(str(targets))
     path = kustomization.file_of(patch)
     text = read_file(str(path)) if path else None
-    inline = value_at(patch, "patch") or patch
+    inline = _field(patch, "patch") or patch
     content = text.content.decode(errors="replace") if isinstance(text, Text) else str(inline)
     return any(names_our_kind(kind) for kind in re.findall(r"""(?:kind|apiVersion)["']?:\s*(\S+)""", content))
 
 
 def _may_select_any_kind(patch: object) -> bool:
-    targets = value_at(patch, "targets")
-    selectors = [value_at(it, "select") for it in targets] if isinstance(targets, list) else []
-    selectors.append(value_at(patch, "target"))
-    return any(it and not _PLAIN_NAME.fullmatch(str(value_at(it, "kind") or "")) for it in selectors)
+    selectors = [_field(patch, "target"), *(_field(it, "select") for it in _list_at(patch, "targets"))]
+    kinds = (_field(it, "kind") for it in selectors if it is not None)  # `{}` selects all objects
+    return any(not _PLAIN_NAME.fullmatch(str(kind or "")) for kind in kinds)
+
+
+def _field(value: Any, *keys: str) -> Any:
+    """Return a nested value, or None. kustomize reads keys in any case; of two, it takes the lower case."""
+    for key in keys:
+        names = value if isinstance(value, Mapping) else ()
+        spellings = [name for name in names if name.lower() == key.lower()]
+        value = value[max(spellings)] if spellings else None
+    return value
+
+
+def _list_at(value: Any, key: str) -> list[Any]:
+    found = _field(value, key)
+    return found if isinstance(found, list) else []

@@ -18,7 +18,28 @@ MAP = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "map"}, "da
 TO_TOKYO = json.dumps([{"op": "add", "path": "/spec/timezone", "value": "Asia/Tokyo"}])
 IN_TOKYO = NIGHTS | {"spec": {"timezone": "Asia/Tokyo"}}
 NAMES_US = json.dumps([{"op": "add", "path": "/data/kind", "value": "kind: ScheduledMachine"}])
-FILES = {"tokyo.yaml": yaml.safe_dump(IN_TOKYO), "operations.json": TO_TOKYO, "map.yaml": yaml.safe_dump(MAP)}
+
+
+def zone_to(selector: dict, **more: object) -> dict:
+    """Return a replacement that copies the ConfigMap's zone into the selected objects."""
+    target = {"select": selector, "fieldPaths": ["spec.timezone"], **more}
+    return {"source": {"kind": "ConfigMap", "fieldPath": "data.zone"}, "targets": [target]}
+
+
+FROM_NIGHTS = {
+    "source": {"kind": "TimeBasedSpotSchedule", "fieldPath": "spec.timezone"},
+    "targets": [{"select": {"kind": "ConfigMap"}, "fieldPaths": ["data.zone"]}],
+}
+FILES = {
+    "tokyo.yaml": yaml.safe_dump(IN_TOKYO),
+    "operations.json": TO_TOKYO,
+    "map.yaml": yaml.safe_dump(MAP),
+    "by-name.yaml": yaml.safe_dump(zone_to({"name": "nights"})),
+    "list.yaml": yaml.safe_dump([zone_to({"group": "spotschedules.5spot.finos.org"}), FROM_NIGHTS]),
+    "capitals.yaml": yaml.safe_dump(zone_to({"NAME": "nights"})).replace("targets", "Targets"),
+    "repeated-key.yaml": "targets: []\n" + yaml.safe_dump(zone_to({"name": "nights"})),
+    "source.yaml": yaml.safe_dump(FROM_NIGHTS),
+}
 CHANGING = (
     {"patches": [{"target": {"kind": "TimeBasedSpotSchedule"}, "patch": TO_TOKYO}]},
     {"patches": [{"target": {"kind": "TimeBasedSpotSchedule"}, "path": "operations.json"}]},
@@ -28,14 +49,14 @@ CHANGING = (
     {"patches": [{"patch": json.dumps(IN_TOKYO)}]},
     {"patchesStrategicMerge": ["tokyo.yaml"]},
     {"patchesStrategicMerge": [yaml.safe_dump(IN_TOKYO)]},
-    {
-        "replacements": [
-            {
-                "source": {"kind": "ConfigMap", "fieldPath": "data.zone"},
-                "targets": [{"select": {"kind": "TimeBasedSpotSchedule"}, "fieldPaths": ["spec.timezone"]}],
-            }
-        ]
-    },
+    {"replacements": [zone_to({"kind": "TimeBasedSpotSchedule"})]},
+    {"replacements": [zone_to({}, reject=[{"name": "map"}, {"name": "desk"}])]},
+    {"replacements": [{"path": "by-name.yaml"}]},
+    {"replacements": [{"path": "list.yaml"}]},
+    {"replacements": [{"Path": "capitals.yaml"}]},
+    {"replacements": [{"path": "repeated-key.yaml"}]},
+    {"Patches": [{"Target": {"Name": "nights"}, "Patch": TO_TOKYO}]},
+    {"nameprefix": "lab-"},
     {"namespace": "lab"},
     {"namePrefix": "lab-"},
     {"labels": [{"pairs": {"site": "lab"}}]},
@@ -46,14 +67,8 @@ HARMLESS = (
     {"images": [{"name": "a", "newTag": "b"}]},
     {"patches": [{"target": {"kind": "ConfigMap"}, "patch": NAMES_US}]},
     {"patches": [{"path": "map.yaml"}]},
-    {
-        "replacements": [
-            {
-                "source": {"kind": "TimeBasedSpotSchedule", "fieldPath": "spec.timezone"},
-                "targets": [{"select": {"kind": "ConfigMap"}, "fieldPaths": ["data.zone"]}],
-            }
-        ]
-    },
+    {"replacements": [FROM_NIGHTS]},
+    {"replacements": [{"path": "source.yaml"}]},
 )
 
 
@@ -75,7 +90,7 @@ def test_kustomization_that_changes_our_objects_is_refused(tmp_path, subtests):
         folder = overlay(tmp_path / str(index), edits)
         with subtests.test(str(edits)):
             with pytest.raises(
-                FivespotError, match=f"overlay/kustomization.yaml: {next(iter(edits))}: .* -k"
+                FivespotError, match=f"(?i)overlay/kustomization.yaml: {next(iter(edits))}: .* -k"
             ):
                 load(folder)
             assert [each.code for each in lint(load(folder, strict=False))] == ["KustomizationNotApplied"]
