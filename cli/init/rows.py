@@ -2,7 +2,7 @@
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
-from typing import BinaryIO, Final
+from typing import BinaryIO
 
 import attrs
 import click
@@ -16,17 +16,27 @@ from fivespot.cli.init.rules.columns import (
     HOURS,
     NODE_HEADINGS,
     PLAIN_NODE_SHEET,
+    ROOM,
 )
+from fivespot.cli.init.rules.formula_errors import formula_problems
 from fivespot.cli.init.rules.labels import inherited_columns
+from fivespot.cli.init.rules.notes import code_page_notes
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.row_selection import Selection, select_rows
-from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, SheetRow, column_name, filled_columns, read_sheet
+from fivespot.cli.init.rules.sheet import (
+    MAX_BYTES,
+    Sheet,
+    SheetRow,
+    column_name,
+    decoded_sheet,
+    filled_columns,
+    read_sheet,
+)
 from fivespot.cli.init.rules.spelling import label_key
+from fivespot.cli.shared.fleets.from_files import require_no_problems
+from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.library.fleet import Problem
 from fivespot.core.texts.phrases import join_first_names
-
-_ROOM: Final = "room"
-"""In a sheet of plain Nodes, this column is a label without `--label`."""
 
 
 @attrs.frozen(kw_only=True)
@@ -57,8 +67,10 @@ def read_rows(
     known = [*kind.columns, *HOUR_COLUMNS]
     labels = [*map(column_name, options.labels), *(it for it in mapped if it not in known)]
     implied = [*map(column_name, pattern.machine["metadata"].get("labels", {}))]
-    implied += [_ROOM] if pattern.is_plain else []
-    sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*known, *labels, *implied], kind)
+    implied += [ROOM] if pattern.is_plain else []
+    text, code_page = decoded_sheet(file.read(MAX_BYTES + 1), file.name)
+    echo_remarks(code_page_notes(file.name, code_page))  # now, so that it also follows each refusal
+    sheet = read_sheet(text, file.name, mapped, [*known, *labels, *implied], kind)
     by = column_of(options.schedule_by, sheet, option="--schedule-by") if options.schedule_by else None
     ignored = {sheet.indexes[column_of(heading, sheet, option="--ignore")] for heading in options.ignored}
     if needed := [it for it in (*kind.required, by) if it and sheet.indexes[it] in ignored]:
@@ -70,7 +82,7 @@ def read_rows(
         selection = select_rows(sheet, options.only)
     filled = filled_columns(sheet.rows)
     if pattern.is_plain:  # any other `--label` is the key of a Node's label, which is copied later
-        labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+        labels = [name for name in (*labels, ROOM) if name in filled or name in mapped]
     labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
     _require_labels(labels, filled if sheet.rows else {*labels}, mapped)
     taken = ignored | ({sheet.indexes[by]} if by else set())
@@ -78,6 +90,8 @@ def read_rows(
     hours = [it for it in HOUR_COLUMNS if it in sheet.indexes and (it in filled or it == HOURS)]
     hours = [it for it in hours if sheet.indexes[it] not in taken]
     read = [*(it for it in kind.columns if it in filled), *hours]
+    with_effect = [*read, *labels, *selection.columns.values(), *([by] if by else ())]
+    require_no_problems([*formula_problems(sheet, selection, filled.intersection(with_effect))], "printed")
     used = taken | {sheet.indexes[it] for it in (*read, *selection.columns.values())}
     unused = {index: name for name, index in reversed([*sheet.indexes.items()]) if name in filled}
     names = [name for index, name in sorted(unused.items()) if index not in used]

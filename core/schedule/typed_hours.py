@@ -22,7 +22,10 @@ _SHIFT: Final = re.compile(rf"([a-z][a-z ,/&.-]*?)?:? ?{_TIME} ?- ?{_TIME}(?: ?[
 _DAYS_LAST: Final = re.compile(
     rf"(?P<hours>{_TIME} ?- ?{_TIME}),? \(?(?P<days>(?!uhr)[a-z]\D\D+?)\)?", re.ASCII
 )
-_DATE: Final = re.compile(r"\d+[-./ ]+[a-z]{3}|[a-z]{3}[-./ ]+\d+|\d+([-/.])\d+\1\d+|4\d{4}")
+_DATE: Final = re.compile(
+    r"\d+[-./ ]+[a-z]{3}|[a-z]{3}[-./ ]+\d+|\d+([-/.])\d+\1\d+|4\d{4}"
+    r"|20\d\d-(0\d|1[0-2])|(0\d|1[0-2])-20\d\d"  # a month
+)
 _NOON: Final = 12
 _EARLIEST_MORNING: Final = 6
 

@@ -74,7 +74,7 @@ def test_optional_columns_set_their_fields(tmp_path):
         ("机 9,10.0.0.9", "name: '机 9' is refused"),
         ("<b>desk</b> 9,10.0.0.9", "name: '<b>desk</b> 9' is refused"),
         ("desk_1,10.0.0.9", "line 3 has the same name"),
-        ("#N/A,10.0.0.9", "'#N/A' is refused: it is a placeholder"),
+        ("#N/A,10.0.0.9", "'#N/A' is refused: it is a spreadsheet's error"),
         ("desk-9,DHCP", "'DHCP' is refused: it is a placeholder"),
         ("desk-9,tbd", "'tbd' is refused: it is a placeholder"),
         ("desk-9,10.0.0.1/24", "line 3 has the same address"),

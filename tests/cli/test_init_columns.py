@@ -75,6 +75,11 @@ def test_column_is_refused_until_it_is_ignored(tmp_path, subtests):
         ("Days", "Di-Sa|Mo-Fr", "--column working-days=Days"),
         ("Tage", "Mon-Fri|Mon, Wed", "--column working-days=Tage"),
         ("TZ", "CET|CET", "--column timezone=TZ"),
+        ("WorkingHoursTimeZone", "GMT Standard Time|CET", "--column timezone=WorkingHoursTimeZone"),
+        ("TZName", "CET|CET", "--column timezone=TZName"),
+        ("ExclusiveApps", "blender|", "--column programs=ExclusiveApps"),
+        ("TimeTable", "a|b", "--schedule-by TimeTable"),
+        ("HasPermission", "1|0", "--only"),
         ("Region", "Europe/Oslo|Asia/Tokyo", "--column timezone=Region"),
         ("Site", "Warsaw|Montréal|Munich", "write America/Toronto, Europe/Warsaw into"),
         ("Site", "New York|New York", "write America/New_York into"),
@@ -111,10 +116,24 @@ def test_innocent_cells_pass(tmp_path, subtests):
         ("Notes", "from a retired colleague|cannot run Blender|a student borrowed the mouse"),
         ("Power-on hours", "1200|80"),
         ("Bought", "2024-09-17|Sep-17"),
+        ("Purchased", "2024-03|2023-11"),
+        ("Warranty", "08-2027|11-2028"),
+        ("NumGPUs", "0|1"),
         ("City", "Reykjavik|Accra"),
     ):
         with subtests.test(heading):
             assert says(with_column(tmp_path, heading, cells), "ColumnsIgnored", heading)
+
+
+def test_room_is_never_doubted(tmp_path, subtests):
+    for heading, cells, *flags in (
+        ("Room", "8-12|8-14"),
+        ("Room", "Oslo|Tokyo"),
+        ("Salle", "8-12|8-14", "--column=room=Salle"),
+    ):
+        with subtests.test(f"{heading}: {cells}"):
+            machine = printed(with_column(tmp_path, heading, cells, *flags))[1]
+            assert machine["metadata"]["labels"] == {"room": cells.partition("|")[0]}
 
 
 def test_cell_that_forbids_lending_passes_once_its_row_is_left_out(tmp_path):

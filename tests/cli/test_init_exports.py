@@ -64,11 +64,11 @@ def test_misspelt_column_is_reported_as_a_label(tmp_path):
 
 
 def test_doubtful_cells_are_reported(tmp_path):
-    sheet = "name,address,floor\na,a,\nb,b,#N/A\nc,c,TBD\nd,d,East\ne,wifi,east\n"
+    sheet = "name,address,floor\na,a,\nb,b,n/a\nc,c,TBD\nd,d,East\ne,wifi,east\n"
     done = init(tmp_path, sheet, "--label", "floor")
     assert labels(done) == [None, None, {"floor": "TBD"}, {"floor": "East"}, {"floor": "east"}]
     assert says(done, "RowsLackLabel", "line 2")
-    assert says(done, "PlaceholderSetsNoLabel", "'#N/A' in line 3")
+    assert says(done, "PlaceholderSetsNoLabel", "'n/a' in line 3")
     assert says(done, "PlaceholderAsLabel", "'TBD' in line 4")
     assert says(done, "LabelsDifferInCase", "East and east")
     assert says(done, "DoubtfulAddress", "'wifi' in line 6")

@@ -17,6 +17,9 @@ from tests.cli.running import one_line, run
         "same",
         "yes",
         "TBD",
+        "nan",
+        "0",
+        "0.0",
         "Same as above",
         "Visual Studio Code",
         "nocase:VS Code",
@@ -41,7 +44,7 @@ def test_entry_is_refused_with_an_escape(tmp_path: Path, entry: str) -> None:
 def test_commands_and_files_are_spared() -> None:
     spared = ["ollama serve", "npm start", "SteamLaunch AppId=", "Blender -b", "Rscript fit.R", "Nuke"]
     spared += ["Salt Mine.exe", "/opt/My App/run", r"C:\Program Files\Go", "except:VS Code", "samegame"]
-    spared += ["python3", "ipython", "python train.py", "except:python"]
+    spared += ["python3", "ipython", "python train.py", "except:python", "7z", "0ad", "nano", "微信"]
     assert [*filter(why_no_program, spared)] == []
 
 

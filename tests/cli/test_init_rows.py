@@ -15,7 +15,7 @@ from tests.support.sizes import seeds
 
 
 def read(text):
-    return read_sheet(text.encode(), "hosts.csv", {}, COLUMNS)
+    return read_sheet(text, "hosts.csv", {}, COLUMNS)
 
 
 def names(text):

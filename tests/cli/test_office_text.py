@@ -3,10 +3,12 @@
 import subprocess
 import sys
 
-from fivespot.cli.shared.office_text import office_text
+from fivespot.cli.shared.office_text import decoded_office_text, office_text
+from tests.cli.init_runs import codes, of_sheet
 
 ROOMS = {
     "cp1252": ["Büro", "Café", "Étage 2", "São Paulo", "Straße 5", "20 m²", "5 €", "9\u201317", "é"],
+    "cp1250": ["Płatnik", "Sala główna", "Učebna 3"],
     "cp1251": ["Аудитория 3", "да"],
     "cp1253": ["Γραφείο"],
     "cp932": ["会議室", "○"],
@@ -25,6 +27,22 @@ def test_tiny_sheet_is_read_in_its_code_page(subtests):
             for encoding in code_page, "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be":
                 with subtests.test(room=room, encoding=encoding):
                     assert office_text(sheet(room).encode(encoding)) == sheet(room)
+
+
+def test_only_a_code_page_counts_as_assumed():
+    encodings = ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "cp1250")
+    assumed = [decoded_office_text(sheet("Łódź").encode(each)).code_page for each in encodings]
+    assert assumed == ["", "", "", "", "", "Windows-1250"]
+    assert decoded_office_text(b"node\n").code_page == ""
+
+
+def test_init_names_the_code_page_also_if_it_refuses(tmp_path, subtests):
+    for text, status in (("node,room\nd1,Büro\n", 0), ("node,priority\nd1,früh\n", 1), ("Gerät\nd1\n", 1)):
+        with subtests.test(text):
+            ended = of_sheet(tmp_path, text.encode("cp1252"))
+            assert (ended.status, ended.err.count("Windows-1252")) == (status, 1)
+            assert "CSV UTF-8" in ended.remark("CodePageAssumed").remedy
+            assert "CodePageAssumed" not in codes(of_sheet(tmp_path, text))
 
 
 def test_valid_utf8_is_read_as_utf8():

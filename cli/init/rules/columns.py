@@ -29,6 +29,8 @@ ADDRESS_HEADINGS: Final = (
     *("address", "dnshostname", "ip_address", "ipv4_address", "ipv4address", "primary_ip", "primary_ipv4"),
     *("ip", "ipv6_address", "ipv6address"),
 )
+ROOM: Final = "room"
+"""In a sheet of plain Nodes, this column is a label without `--label`."""
 HOURS: Final = "working_hours"
 DAYS: Final = "working_days"
 ZONE: Final = "timezone"

@@ -16,11 +16,11 @@ from typing import Final
 
 from fivespot.cli.init.rules.answers import ANSWERS, NO, YES
 from fivespot.cli.init.rules.column_lookup import caseless
-from fivespot.cli.init.rules.columns import DAYS, HOURS, ZONE
+from fivespot.cli.init.rules.columns import DAYS, HOURS, ROOM, ZONE
 from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.programs import require_programs
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name
-from fivespot.cli.init.rules.spelling import with_plain_separators
+from fivespot.cli.init.rules.spelling import is_formula_error, with_plain_separators
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Problem
 from fivespot.core.schedule.typed_hours import TwoReadings, read_days, read_hours, read_zone
@@ -40,7 +40,7 @@ _FILLERS: Final = (
 )
 _NEGATIVE: Final = "out|no|n.?t|never|dis|inactive|ex|skip|ignore|omit|kill"
 """Parts of a heading such as `Opt out`, under which a yes keeps the host out."""
-_COUNTS: Final = "(?!status)[a-z]+[^s_]s|count|number|floor|level"
+_COUNTS: Final = "(?!status|has_)[a-z]+[^s_]s|count|number|floor|level"
 """Under a plural such as `GPUs`, or one of these words, 1 and 0 are numbers, not yes and no."""
 _NOT_TO_LEND: Final = re.compile(
     r"\bopt(ed|s)?.?out\b|\b((can)?not|(do|ca)n.?t|never) (be |to )?(lend|lent|borrow)"
@@ -49,8 +49,10 @@ _NOT_TO_LEND: Final = re.compile(
 _PROGRAMS: Final = r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*"
 _OPTIONS: Final = (
     "on_?(unlock|load)|away_?for|keep_?awake|wake_?up|owner_?first|rejoin(_?after)?|taints?"
-    "|reserved?_(memory|disk)"
+    "|reserved?_?(memory|disk)"
 )
+_BEFORE_CAPITAL: Final = re.compile("(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})")
+"""Between the words of `SiteTimezone` and `TZName`, but not in `GPUs`."""
 _CLOCK: Final = re.compile(r"\d\d?(:\d\d){1,2}( ?[ap]m)?|\d\d? ?[ap]m")
 _BARE_CLOCK: Final = re.compile(r"\d\d?([.:h]\d\d){0,2} ?([ap]m|h)?")
 _SHORTEST_SHIFT_SECONDS: Final = 4 * 3600
@@ -73,9 +75,12 @@ def column_problems(
     """
     without_zone = [row for row in chosen if ZONE not in in_use or (zone and ZONE not in row.cells)]
     for column in unused if chosen else ():
+        index = sheet.indexes[column]
+        if index == sheet.indexes.get(ROOM):  # rooms have names such as `8-12` or `Tokyo`
+            continue
         heading = sheet.heading(column)
         cells = _sample(chosen, column)
-        if cells and not sheet.header[sheet.indexes[column]]:
+        if cells and (not sheet.header[index] or is_formula_error(heading)):
             remedy = "it has values, but no heading; write one, or put a whole list into one cell"
             yield sheet.column_problem(column, remedy)
             continue
@@ -96,7 +101,8 @@ def _sample(rows: Sequence[SheetRow], column: str) -> list[str]:
 
 
 def _has_word(words: str, heading: str) -> bool:
-    return re.search(f"(?<![a-z])({words})(?![a-z])", column_name(heading)) is not None
+    spellings = (heading, _BEFORE_CAPITAL.sub(" ", heading))  # `TimeTable` is one word
+    return any(re.search(f"(?<![a-z])({words})(?![a-z])", column_name(each)) for each in spellings)
 
 
 def _may_choose_rows(sheet: Sheet, chosen: Sequence[SheetRow], column: str) -> bool:
@@ -136,15 +142,16 @@ def _doubt(heading: str, cells: Sequence[str], in_use: Collection[str]) -> str:
     clock = _BARE_CLOCK if _has_word("start|begin|from|end|until", heading) else _CLOCK
     if most(clock.fullmatch(caseless(cell)) for cell in cells):
         return "when the owner comes or goes; if so, write both times into a column working-hours"
+    has_hours = most(map(_has_hours, cells))
+    if _has_word("time_?zone|tz", heading) and not has_hours:  # before the words of `WorkingHoursTimeZone`
+        return f"where the host is; if so, {use(ZONE)}"
     is_count = all(cell.isdigit() for cell in cells)  # as `Power-on hours`
     is_on_hours = name == "window" or (_has_word("schedules?|hours|timetable", heading) and not is_count)
-    if is_on_hours or most(map(_has_hours, cells)):
+    if is_on_hours or has_hours:
         by_name = f"if it names schedules, add --schedule FILE --schedule-by {shlex.quote(heading)}"
         return f"when the host is free; if the owner works then, {use(HOURS)}; {by_name}"
     if most(map(_has_days, cells)) or (_has_word("(week|work)?days", heading) and not is_count):
         return f"on which days the owner works; if so, {use(DAYS)}"
-    if _has_word("time_?zone|tz", heading):
-        return f"where the host is; if so, {use(ZONE)}"
     if re.fullmatch(_OPTIONS, name):
         return "how to lend, but only an option sets that, for all rows; if so, split the sheet"
     if _has_word(_PROGRAMS, heading) or difflib.get_close_matches(name, ["programs"], cutoff=0.8):

@@ -46,7 +46,7 @@ def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, 
 def is_label(text: str) -> bool:
     """Return whether a cell's text becomes a label value.
 
-    All texts do, except placeholders such as `#N/A`. A placeholder of letters only, such as `none`, does
+    All texts do, except placeholders such as `n/a`. A placeholder of letters only, such as `none`, does
     become a value, since it may be meant as one.
     """
     return not is_placeholder(text) or (text.isascii() and text.isalpha())

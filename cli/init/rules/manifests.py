@@ -213,9 +213,7 @@ def _lint_problems(
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
             remedy = finding.words
             if column in ("name", "namespace", "labels") and has_other_alphabet(str(finding.value)):
-                remedy += (
-                    "; Kubernetes accepts only a-z here. If you wrote other letters, save the sheet as UTF-8"
-                )
+                remedy += "; Kubernetes accepts only a-z here"
             column = _label_column(row, label_columns, finding) or column
             yield attrs.evolve(sheet.cell_problem(row, column, remedy), value=finding.value)
 

@@ -34,6 +34,13 @@ _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}"
 _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 
+def code_page_notes(file: str, code_page: str) -> Iterator[Remark]:
+    """Yield a note if a sheet is not Unicode: its code page is a guess, which a few letters can mislead."""
+    if code_page:
+        text = f"{file} is not Unicode, and is read as {code_page}"
+        yield note("CodePageAssumed", file, text, 'if letters come out wrong, save it as "CSV UTF-8"')
+
+
 def line_notes(sheet: Sheet) -> list[Remark]:
     """Return notes that list the lines of the sheet which gave no machine, one note for each reason."""
     notes = []

@@ -1,7 +1,8 @@
 """The programs that `5spot init` refuses, because they would leave the owner without protection.
 
 A cluster accepts them, since a process may have any command line. But in a sheet or an option, people
-write the name of a product, an answer, or a word that refers to the row above.
+write the name of a product, an answer, or a word that refers to the row above. For an empty cell, a
+spreadsheet's lookup writes `0`, and pandas `nan`.
 """
 
 import re
@@ -25,7 +26,7 @@ from fivespot.core.public.remarks import Level, Remark, warning
 from fivespot.core.texts.phrases import join_first_names
 
 _NO_PROGRAM: Final = re.compile(
-    r"(?i)(same|ditto)( .*)?|(as|see) above|yes|no|true|false|all|any|various|default|etc\.?"
+    r"(?i)(same|ditto)( .*)?|(as|see) above|yes|no|true|false|all|any|various|default|etc\.?|nan"
 )
 
 
@@ -34,7 +35,7 @@ def why_no_program(entry: str) -> str:
     pattern = read_entry(entry)
     if pattern.is_exception or mistakes((entry,)):
         return ""
-    if _NO_PROGRAM.fullmatch(entry) or is_placeholder(entry):
+    if _NO_PROGRAM.fullmatch(entry) or is_placeholder(entry) or not any(map(str.isalpha, entry)):
         literal = ARGV_PREFIX if " " in entry else EXACT
         return f"it would be read as a program; write the programs themselves, or else {literal}{entry}"
     remark = wrong_name_remark(entry)

@@ -24,7 +24,8 @@ from typing import Final, NamedTuple, Protocol
 import attrs
 
 from fivespot.cli.init.rules.columns import CLUSTER_API_SHEET, COLUMNS, HOUR_COLUMNS, SPELLINGS, SheetKind
-from fivespot.cli.shared.office_text import office_text
+from fivespot.cli.init.rules.spelling import is_formula_error
+from fivespot.cli.shared.office_text import OfficeText, decoded_office_text
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
 from fivespot.core.library.statements import grouped
@@ -41,7 +42,6 @@ _WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
 _HEX: Final = re.compile("X'((?:[0-9a-fA-F]{2})+)'")
 _INVISIBLE: Final = re.compile("[\u200b\ufeff\x1a]")
 _COMMENT: Final = re.compile(r"#|//|(?:;|--|/\*|<!--)\W*\w")
-_FORMULA_ERROR: Final = re.compile(r"#(?:[^a-z#\s]+[!?]|N/?[AV])")
 _NODE_NAME: Final = re.compile(r"[A-Za-z0-9][\w.-]*")
 
 
@@ -155,8 +155,17 @@ def column_name(heading: str) -> str:
     return re.sub(r"[\s_-]+", "_", heading.strip(" #*:").lower())
 
 
+def decoded_sheet(data: bytes, file: str) -> OfficeText:
+    """Return the text of a sheet, or raise BadSheet for a workbook or a file that is too large."""
+    if data.startswith(_WORKBOOKS):
+        raise BadSheet(located(file, 0, "this is a workbook; save the sheet as CSV"))
+    if len(data) > MAX_BYTES:
+        raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
+    return decoded_office_text(data)
+
+
 def read_sheet(
-    data: bytes,
+    text: str,
     file: str,
     mapped: Mapping[str, str],
     used: Collection[str],
@@ -170,7 +179,7 @@ def read_sheet(
         BadSheet: the sheet is too large, there is no header or a different second one, it has a `used`
             column twice, or a quote joins rows or cells.
     """
-    lines = _text_lines(data, file)
+    lines = io.StringIO(_INVISIBLE.sub("", text), newline=None).readlines()
     skipped, delimiter = _find_header(lines, file, mapped, kind)
     # Read the header, and one row more than allowed, to notice a sheet that is too long.
     header_record, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
@@ -190,7 +199,7 @@ def read_sheet(
     rows: list[SheetRow] = []
     commented: list[SheetRow] = []
     left_out: dict[LeftOut, list[int]] = {reason: [] for reason in LeftOut}
-    left_out[LeftOut.TITLE] += (n for n, text in enumerate(lines[:skipped], 1) if re.search(r"\w", text))
+    left_out[LeftOut.TITLE] += (n for n, line in enumerate(lines[:skipped], 1) if re.search(r"\w", line))
     for record in (header_record, *records):
         is_comment = record is not header_record and any(
             _is_comment(record.cell(index)) for index in comment_columns
@@ -225,14 +234,6 @@ def read_sheet(
         header_record.line,
         indexes,
     )
-
-
-def _text_lines(data: bytes, file: str) -> list[str]:
-    if data.startswith(_WORKBOOKS):
-        raise BadSheet(located(file, 0, "this is a workbook; save the sheet as CSV"))
-    if len(data) > MAX_BYTES:
-        raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
-    return io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
 
 
 def _refuse_wide_row(record: _Record, file: str) -> None:
@@ -283,8 +284,7 @@ def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[s
 
 
 def _is_comment(cell: str) -> bool:
-    """Whether a cell begins with the mark of a comment. `#N/A` and `#REF!` are errors of formulas."""
-    return _COMMENT.match(cell) is not None and not _FORMULA_ERROR.fullmatch(cell)
+    return _COMMENT.match(cell) is not None and not is_formula_error(cell)
 
 
 def _uncommented(

@@ -12,6 +12,8 @@ _PLACEHOLDER: Final = re.compile(
     re.IGNORECASE,
 )
 """Marks, errors of formulas, lists that PowerShell did not expand, and the usual words."""
+_FORMULA_ERROR: Final = re.compile(r"#(?:[^a-z#\s]+[!?]|N[AV]|[^\W\da-z]/[^\W\da-z])|Err:[0-9]{3}")
+"""Such as `#REF!`, `#NAME?` and `#N/A`, which a spreadsheet translates: `#BEZUG!`, `#NV`, `#N/D`."""
 _MAX_NAME_LENGTH: Final = 63
 """The CRD refuses longer machine names."""
 
@@ -19,6 +21,11 @@ _MAX_NAME_LENGTH: Final = 63
 def is_placeholder(cell: str) -> bool:
     """Return whether a cell only says that its value is missing."""
     return _PLACEHOLDER.fullmatch(cell) is not None
+
+
+def is_formula_error(cell: str) -> bool:
+    """Return whether a cell is what a spreadsheet shows for a formula that has failed."""
+    return _FORMULA_ERROR.fullmatch(cell) is not None
 
 
 def _without_accents(text: str) -> str:

@@ -48,7 +48,7 @@ def test_hours_with_two_readings_are_refused(subtests):
 
 
 def test_date_of_a_spreadsheet_is_named(subtests):
-    for text in ("Sep-17", "17-Sep", "17.09.2026", "2026-09-17", "9/17/26", "46282"):
+    for text in ("Sep-17", "17-Sep", "17.09.2026", "2026-09-17", "9/17/26", "46282", "2024-03", "08-2024"):
         with subtests.test(text), pytest.raises(ValueError, match="into this date"):
             read_hours(text)
 
