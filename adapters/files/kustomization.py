@@ -31,7 +31,7 @@ _SOURCES: Final = ("generators", "helmCharts")
 _PLAIN_NAME: Final = re.compile("[A-Za-z0-9]+")
 """In a patch's target, any other kind is a regular expression."""
 _REPLACES_IN_ALL: Final[Mapping[str, Any]] = {"targets": [{"select": {}}]}
-"""Stands for a replacement that we cannot read."""
+"""A replacement that cannot be read counts as this one."""
 _REMOTE: Final = re.compile(r"\w+://|git@|[\w-]+(?:\.[\w-]+)+/")
 _REMEDY: Final = "use -k, or kustomize=True, with the folder of the kustomization that you deploy"
 

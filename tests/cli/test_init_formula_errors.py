@@ -9,6 +9,7 @@ ROW = {
     "node": "d1",
     "Working hours": "9-17",
     "Time zone": "UTC",
+    "namespace": "lab",
     "programs": "java",
     "room": "a1",
     "floor": "2",
@@ -43,13 +44,15 @@ def test_broken_column_is_named_once(tmp_path):
     assert lines(error, "#REF!") == [one_line(error, "lines 2-51")]
 
 
-def test_error_in_the_name_of_a_no_is_refused(tmp_path):
-    assert "desks.csv:3: node: " in refusal(with_rows(tmp_path, {}, {"node": "#REF!", "Farm": "no"}))
+def test_no_of_an_unknown_machine_is_refused(tmp_path):
+    for heading in ("node", "namespace"):
+        says_no = {"Farm": "no", "node": "d2", heading: "#REF!"}
+        assert f"desks.csv:3: {heading}: " in refusal(with_rows(tmp_path, {}, says_no))
 
 
 def test_error_without_an_effect_is_spared(tmp_path):
     broken = dict.fromkeys(ROW, "#REF!")
-    says_no = broken | {"Farm": "no", "node": "d2"}
+    says_no = broken | {"Farm": "no", "node": "d2", "namespace": "lab"}
     commented = broken | {"node": "#d3"}
     assert names(with_rows(tmp_path, {"Notes": "#N/A"}, says_no, commented))[-1] == "d1"
 

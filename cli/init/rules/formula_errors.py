@@ -15,9 +15,10 @@ from fivespot.core.library.fleet import Problem
 def formula_problems(sheet: Sheet, selection: Selection, used: Collection[str]) -> Iterator[Problem]:
     """Yield one problem for each of the `used` columns that has errors.
 
-    In a row that `--only` leaves out, only the name and the deciding cells count: a no has to get through.
+    In a row that `--only` leaves out, only the cells count that say which machine is switched off: other
+    errors must not hold its no back.
     """
-    deciding = {sheet.indexes[column] for column in ("name", *selection.columns.values())}
+    deciding = {sheet.indexes.get(column) for column in ("name", "namespace", *selection.columns.values())}
     # A column may have two names, such as its heading and that of `--column`.
     for index, column in sorted({sheet.indexes[column]: column for column in used}.items()):
         rows = sheet.rows if index in deciding else selection.chosen
