@@ -190,6 +190,8 @@ def command(
             )
         made = _of_exchange(exchange, years, name, namespace, during=during, margins=margins)
     echo_remarks(made.remarks)
+    if output == "yaml" and "kind" in made.manifest:  # users paste the overrides into a manifest
+        click.echo("---")
     for comment in made.comments:
         click.echo(f"# {comment}", err=output == "json")  # JSON has no comments
     if output == "json":
