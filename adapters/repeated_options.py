@@ -1,8 +1,9 @@
 """Options that take one value, but are given several. Click would silently drop all but the last.
 
 A dropped input changes the result, as a second `--like` does, so it is refused. An option that chooses an
-output, a namespace or a connection keeps the last value, as in kubectl: aliases and Helm's `extraArgs` append
-to a command line to override these.
+output, a namespace or a connection keeps the last value, as in kubectl: aliases append to a command line to
+override these. So does each option of a service. Helm's `extraArgs` and units override its settings, and a
+service that does not start gives no host back.
 """
 
 import copy
@@ -11,17 +12,14 @@ from typing import Final
 
 import click
 
-_OUTPUTS: Final = (
-    *("output", "display-tz", "log-format", "log-level"),
-    *("schemas", "write-kubeconfig", "list-copy", "owner-first-dir"),
-)
+_OUTPUTS: Final = ("output", "display-tz", "log-format", "log-level", "schemas", "write-kubeconfig")
 _NAMESPACES: Final = ("namespace", "lease-namespace")
 _CONNECTIONS: Final = (
     *("kubeconfig", "context", "as", "child-kubeconfig", "child-context", "socket"),
     *("bind-address", "health-port", "metrics-port"),
-    *("prometheus-url", "prometheus-ca-file", "prometheus-tenant", "prometheus-token-file"),
 )
 _LAST_VALUE_APPLIES: Final = frozenset(f"--{name}" for name in (*_OUTPUTS, *_NAMESPACES, *_CONNECTIONS))
+_SERVICES: Final = ("run", "owner-first")
 
 
 def checked_repeats(parent: click.Context, command: click.Command, args: list[str]) -> list[str]:
@@ -32,7 +30,7 @@ def checked_repeats(parent: click.Context, command: click.Command, args: list[st
     """
     overridden = []
     for ctx, option, values in _repeats(parent, command, args):
-        if _LAST_VALUE_APPLIES.isdisjoint(option.opts):
+        if ctx.command.name not in _SERVICES and _LAST_VALUE_APPLIES.isdisjoint(option.opts):
             given = " and ".join(map(repr, values))
             raise click.UsageError(f"{'/'.join(option.opts)} takes one value, but got {given}; keep one", ctx)
         overridden.append(option.opts[0])

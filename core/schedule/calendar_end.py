@@ -129,7 +129,8 @@ def start_warning(schedule: Mapping[str, Any], now: datetime) -> Remark | None:
     if _is_from_file(schedule):
         years = f"--years {today}/{spec.get('validThrough') or 'LAST-DAY'}"
         remedy = (
-            f"print it again with `5spot calendar`, from exports with each event from today, with {years}"
+            "if a term is running, give `5spot calendar` its export with another --ics. If no event is "
+            f"missing from today on, write {years}"
         )
     return warning.on_field("CalendarBeginsLater", "spec.validFrom", None, text, remedy)
 

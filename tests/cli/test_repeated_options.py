@@ -45,6 +45,16 @@ def test_output_and_namespace_keep_the_last(tmp_path):
     assert ended.codes().count("OptionRepeated") == 2
 
 
+def test_services_keep_the_last_of_each_option():
+    for program, line in (
+        (cli, "controller run --max-draining=1 --max-draining=2"),
+        (agent, "run --config=a --config=b"),
+    ):
+        name, *args = line.split()
+        parent = click.Context(program)
+        assert len(checked_repeats(parent, program.get_command(parent, name), args)) == 1
+
+
 def commands(parent: click.Context, command: click.Command) -> Iterator[tuple[click.Context, click.Command]]:
     yield parent, command
     if isinstance(command, click.Group):

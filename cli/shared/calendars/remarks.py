@@ -1,7 +1,6 @@
 """The warnings and notes about the events of iCalendar files that are left out, cut or changed."""
 
 from collections.abc import Iterable, Iterator
-from datetime import datetime
 from typing import Final
 
 import attrs
@@ -10,7 +9,6 @@ from fivespot.cli.shared.calendars.rules.coverage import (
     cut_event_warnings,
     empty_year_warnings,
     last_event_remarks,
-    later_start_warnings,
 )
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
 from fivespot.cli.shared.calendars.rules.known_days import span_of
@@ -30,7 +28,6 @@ def event_remarks(
     selection: Selection,
     calendar: EventCalendar,
     margins: Margins,
-    now: datetime,
     *,
     has_timezone: bool,
     has_name: bool,
@@ -50,9 +47,7 @@ def event_remarks(
     )
     if not calendar.events:
         return
-    if has_name:
-        yield from later_start_warnings(calendar, now.astimezone(calendar.zone).date())
-    else:
+    if not has_name:
         yield from cut_event_warnings(calendar)
     yield from last_event_remarks(calendar, span_of(selection), is_schedule=has_name)
 

@@ -33,7 +33,7 @@ from fivespot.core.names import (
 )
 from fivespot.core.public.arguments import require_type
 from fivespot.core.public.remarks import Remark, by_severity, warning
-from fivespot.core.schedule.calendar_end import calendar_end
+from fivespot.core.schedule.calendar_end import calendar_end, start_warning
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import require_aware
 
@@ -221,9 +221,7 @@ def _schedule_of_events(
     )
     calendar = event_calendar(selection, days, request.during)
     has_timezone = request.timezone is not None
-    remarks = list(
-        event_remarks(selection, calendar, margins, now, has_timezone=has_timezone, has_name=is_whole)
-    )
+    remarks = list(event_remarks(selection, calendar, margins, has_timezone=has_timezone, has_name=is_whole))
     annotations = {**_source_annotations(selection, calendar, margins), CALENDAR_DURING: request.during}
     if selection.location is not None:
         annotations[CALENDAR_LOCATION] = selection.location
@@ -301,9 +299,9 @@ def _instant(at: datetime | None) -> datetime:
 
 def _end_warnings(manifest: Mapping[str, Any], now: datetime) -> tuple[Remark, ...]:
     end = calendar_end(manifest)
-    remark = end.warning(now) if end else None
+    remarks = (end.warning(now) if end else None, start_warning(manifest, now))
     # The user has not written the field, and overrides lack it.
-    return (attrs.evolve(remark, field=""),) if remark else ()
+    return tuple(attrs.evolve(remark, field="") for remark in remarks if remark)
 
 
 def _source_annotations(

@@ -46,17 +46,6 @@ def last_event_remarks(calendar: EventCalendar, span: Span, *, is_schedule: bool
         yield note("LastEvent", "", f"on these days, the last event ends on {last}")
 
 
-def later_start_warnings(calendar: EventCalendar, today: date) -> Iterator[Remark]:
-    """Yield a warning if the first day of a whole schedule is ahead."""
-    if calendar.first > today:
-        text = f"the schedule knows no day before {calendar.first}, so it lends nothing until then"
-        remedy = (
-            "if a term is running, add its export with another --ics. If no event is missing from today on, "
-            f"write --years {today}/{calendar.last}"
-        )
-        yield warning("CalendarBeginsLater", "", text, remedy)
-
-
 def empty_year_warnings(calendar: EventCalendar) -> Iterator[Remark]:
     """Yield a warning on whole years without an event."""
     # The years whose days from January 1 to December 31 all lie in the range.
