@@ -6,5 +6,5 @@ has the remarks. If the fleet might not be the one that the input describes, not
 
 `rules` is pure. Of the modules beside it, `options`, `pattern`, `schedule` and `rows` read the command line
 and its files, and `cluster` and `existing` read the cluster, which the command never changes. `sheet` and
-`nodes` each make the machines of their source, and `fleet` does the rest for both.
+`nodes` each make the machines of their source, the first with `sheet_schedules`, and `fleet` does the rest.
 """

@@ -3,7 +3,7 @@
 One run reports the problems of all columns, cells and Nodes, so each step goes on with the valid rows.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import BinaryIO
 
@@ -17,33 +17,25 @@ from fivespot.cli.init.rows import Columns, read_rows, way_problems
 from fivespot.cli.init.rules import manifests, notes, row_selection, switch_off
 from fivespot.cli.init.rules.columns import HOURS, ZONE
 from fivespot.cli.init.rules.doubtful_columns import column_problems
-from fivespot.cli.init.rules.dropped_schedules import (
-    dropped_schedule_notes,
-    require_dates_kept,
-    schedules_to_keep,
-)
-from fivespot.cli.init.rules.existing import Manifest, Output, key_of, schedule_of
-from fivespot.cli.init.rules.generated import NamedHours
-from fivespot.cli.init.rules.hour_columns import hours_of_rows, require_one_zone_for_days_off
+from fivespot.cli.init.rules.dropped_schedules import dropped_schedule_notes, schedules_to_keep
+from fivespot.cli.init.rules.existing import Output, key_of
 from fivespot.cli.init.rules.labels import host_name_warnings, without_host_metadata
 from fivespot.cli.init.rules.manifests import RowMachine
 from fivespot.cli.init.rules.owners import owner_test
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.programs import lost_program_warnings
-from fivespot.cli.init.rules.row_schedules import with_all_schedules
 from fivespot.cli.init.rules.row_selection import Selection
-from fivespot.cli.init.rules.schedule_column import schedules_of_rows
 from fivespot.cli.init.rules.sheet import Sheet, column_name
 from fivespot.cli.init.rules.stock_schedule import has_stock_hours
 from fivespot.cli.init.rules.switch_off import LeftOutRow
-from fivespot.cli.init.rules.unused_options import unused_options
 from fivespot.cli.init.schedule import local_zone
+from fivespot.cli.init.sheet_schedules import check_options, with_schedules
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
-from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.public.remarks import warning
 from fivespot.core.texts.phrases import count_with_noun
 
 
@@ -52,14 +44,13 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     sheet, selection, columns = read_rows(options, pattern, file)
     pattern = pattern_for_hosts(options, pattern, columns.known)
     if selection.chosen:
-        has_programs = any("programs" in row.cells for row in (*sheet.rows, *sheet.commented))
-        require_agent(options, pattern, has_programs=has_programs)
+        require_agent(options, pattern, has_programs=any("programs" in row.cells for row in selection.chosen))
     pattern, label_notes = without_host_metadata(pattern, sheet.rows, columns.labels, options.labels)
     with progress(f"checking {count_with_noun(len(selection.chosen), 'row')}"):
         row_machines, problems = manifests.machines_of(
             sheet, selection, pattern, columns.labels, options.programs, options.allowed
         )
-        wanted, schedule_problems = _with_schedules(options, pattern, sheet, selection, columns, row_machines)
+        wanted, schedule_problems = with_schedules(options, pattern, sheet, selection, columns, row_machines)
     problems += [*schedule_problems, *_header_problems(options, pattern, sheet, selection, columns)]
     left_out = [*switch_off.left_out_rows(sheet, selection, pattern)]
     namespaces = {row.machine["metadata"].get("namespace") for row in left_out}
@@ -82,7 +73,7 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     gives_back = any(it and it["spec"].get("enabled") is not False for it in stored)
     lent += Output(
         notes=[
-            *_check_options(options, pattern, sheet, columns, gives_back=gives_back),
+            *check_options(options, pattern, sheet, columns, gives_back=gives_back),
             *row_selection.selection_notes(sheet, selection),
             *notes.column_notes(sheet, columns.unused, columns.labels),
             *notes.line_notes(sheet),
@@ -101,76 +92,6 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
 
 def _end_if_problems(problems: Sequence[Problem]) -> None:
     require_no_problems(sorted(problems, key=lambda problem: problem.line), done="printed")
-
-
-def _with_schedules(
-    options: InitOptions,
-    pattern: FleetPattern,
-    sheet: Sheet,
-    selection: Selection,
-    columns: Columns,
-    row_machines: Sequence[RowMachine],
-) -> tuple[Output, list[Problem]]:
-    """Return the machines with the schedules of the files and of the columns; or else the refused cells."""
-    now = datetime.now(UTC)
-    hours: Mapping[int, NamedHours] = {}
-    problems: list[Problem] = []
-    if columns.hours:
-        hours, problems = hours_of_rows(
-            sheet,
-            selection.chosen,
-            columns.hours,
-            zone=options.timezone,
-            by=columns.schedule,
-            days_off=options.days_off,
-        )
-    namespaces = dict.fromkeys(each.namespace for each in row_machines)
-    references: Mapping[int, Sequence[Manifest]]
-    if pattern.offered and columns.schedule:
-        references, given, cell_problems = schedules_of_rows(
-            row_machines, columns.schedule, pattern.offered, sheet, now, may_be_empty=HOURS in columns.hours
-        )
-        problems += cell_problems
-    elif columns.hours:
-        references = {each.row.line: pattern.conditions for each in row_machines}
-        given = Output(providers=_in_each(namespaces, pattern.copies_of_conditions))
-    else:
-        machines = [each.machine for each in row_machines]
-        return Output(providers=_in_each(namespaces, pattern.providers), machines=machines), []
-    if problems:
-        return Output(), problems
-    require_one_zone_for_days_off(hours.values())
-    output = with_all_schedules(
-        row_machines, hours, references, given.providers, rejoins=options.rejoin != {}
-    )
-    if options.schedule_files:
-        return Output(notes=given.notes) + output, []
-    if pattern.providers and output.machines and not options.overwrite:  # `--like` gives only settings
-        move = (schedule_of(pattern.machine), schedule_of(output.machines[0]))
-        require_dates_kept([move], {key_of(it): it for it in pattern.providers}, output.providers, now)
-    return output, []
-
-
-def _in_each(namespaces: Iterable[str | None], providers: Sequence[Manifest]) -> list[Manifest]:
-    return [copy for name in namespaces for copy in manifests.in_namespace(providers, name)]
-
-
-def _check_options(
-    options: InitOptions, pattern: FleetPattern, sheet: Sheet, columns: Columns, *, gives_back: bool
-) -> list[Remark]:
-    """Refuse options that fit no row; but only warn of them if this run `gives_back` a host."""
-    unused = unused_options(
-        [*sheet.rows, *sheet.commented],
-        pattern,
-        for_owners=options.for_owners,
-        has_days_off=bool(options.days_off),
-        has_hours=HOURS in columns.hours,
-        by=columns.schedule,
-    )
-    remarks = [warning("OptionFitsNoRow", "", text) for text in unused]
-    if remarks and not gives_back:
-        raise FivespotError("\n".join(it.text for it in remarks))
-    return remarks
 
 
 def _header_problems(

@@ -101,9 +101,8 @@ def test_left_out_rows_take_one_line_with_whole_values(tmp_path):
     assert long in of_sheet(tmp_path, sheet, "--only=Status=fine").err
 
 
-def test_no_for_the_last_row_with_a_program_gets_through(tmp_path):
-    assert printed(of_sheet(tmp_path, "node,programs,Lend?\nd1,,yes\nd2,java,no\n", YES, "--keep-awake"))
-    ended = of_sheet(tmp_path, "node,programs,Lend?\nd1,,yes\nd2,,no\n", YES, "--keep-awake")
+def test_only_chosen_rows_give_the_machines_an_agent(tmp_path):
+    ended = of_sheet(tmp_path, "node,programs,Lend?\nd1,,yes\nd2,java,no\n", YES, "--keep-awake")
     assert (ended.status, "--keep-awake needs the node agent" in ended.err) == (2, True)
 
 

@@ -87,7 +87,9 @@ class FleetPattern:
     @property
     def copies_of_conditions(self) -> Sequence[Manifest]:
         """The schedules of the `conditions`, with their members, but without the composite of all."""
-        return self.providers[1:] if self.conditions[1:] else self.providers if self.conditions else ()
+        if len(self.conditions) > 1:
+            return self.providers[1:]
+        return self.providers if self.conditions else ()
 
     @property
     def identity(self) -> tuple[str, str]:
