@@ -80,7 +80,7 @@ def test_hosts_of_one_sheet_open_at_their_own_hours(trial: Trial) -> None:
         trial.type(apply(trial).splitlines()[-1])
         wait_for_open(trial, "waw-1", "render-1")
         assert names.CONSENT_LABEL not in trial.plane.get("node", "mtl-1")["metadata"].get("labels", {})
-        edit(trial, ",No,", ",Yes,")
+        edit(trial, "Toronto,No", "Toronto,Yes")
         trial.type(apply(trial).splitlines()[-1])
         wait_for_open(trial, "waw-1", "render-1")
 
