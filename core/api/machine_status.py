@@ -308,8 +308,8 @@ class ScheduledMachineStatus:
         default=None,
     )
     last_size: HostSize | None = prop(
-        "With Cluster API: the host's size in its last loan, for `5spot pool`. "
-        "It changes only together with another field.",
+        "The host's size in its last loan, for `5spot history` and `5spot pool`. It changes together with "
+        "another field, and if a lent Node reports other cores or GPUs.",
         default=None,
     )
 

@@ -50,6 +50,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
 from fivespot.core.decision.reclaim.request import hold_until
 from fivespot.core.decision.record.keeping import due_record, has_disproved_loan
+from fivespot.core.decision.record.last_size import due_size
 from fivespot.core.decision.status.report import Report, report
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.fail_safe import steady_at
@@ -230,6 +231,7 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         late_at=reported.late_at,
         check_spec=spec_dry_run_at is not None and spec_dry_run_at <= context.now,
         due_record=None if plan.groups else due_record(context, status),
+        due_size=None if plan.groups else due_size(context, status),
         stops_pods=plan.stops_pods,
         overdue_node=reported.overdue_node,
         log_message=reported.log_message,

@@ -263,7 +263,7 @@ class Reconciler:
             memory.spec_check = value_of(obs.spec_check)
 
     async def write_record(self, view: MachineView, memory: Memory) -> bool:
-        """Write `status.record` alone, if that is still due and the machine needs nothing else.
+        """Write only `status.record` and `lastSize`, if that is still due and the machine needs nothing else.
 
         This may run beside a reconcile. Both write with the same resourceVersion, so only one succeeds.
         Return False if the machine has changed meanwhile.
@@ -271,7 +271,8 @@ class Reconciler:
         decision = self.decide(self._observe(view, memory), self.clock.now(), self.policy)
         if decision.due_record is None or decision.groups:
             return True
-        status = attrs.evolve(view.status, record=decision.due_record)
+        size = decision.due_size or view.status.last_size
+        status = attrs.evolve(view.status, record=decision.due_record, last_size=size)
         return await self.writer.write(view, Decision(status=status), memory)
 
     async def _perform_stop(

@@ -20,6 +20,10 @@ def minutes(here: Lab) -> list[dict[str, int]]:
     return found
 
 
+def status_writes(here: Lab) -> int:
+    return sum(it.asked.subresource == "status" and it.done for it in here.management.writes)
+
+
 async def lend(here: Lab) -> None:
     await here.start_controller()
     here.add_machine(reclaim={})

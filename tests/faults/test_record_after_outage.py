@@ -10,7 +10,7 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.core import names
 from fivespot.core.protocol.request import request_annotations
-from tests.faults.recorded_loans import history, lend, minutes
+from tests.faults.recorded_loans import history, lend, minutes, status_writes
 from tests.support.faultyapi.faults import Answer, Silence
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.scenario import DESK, NOON
@@ -32,10 +32,6 @@ BLOCKS: dict[str, Callable[[Lab], None]] = {
     "not ready": lambda here: add_taint(here, NOT_READY),
     "pressure": lambda here: add_taint(here, NOT_READY | {"key": "node.kubernetes.io/disk-pressure"}),
 }
-
-
-def status_writes(here: Lab) -> int:
-    return sum(it.asked.subresource == "status" and it.done for it in here.management.writes)
 
 
 async def lend_for_five_minutes(here: Lab) -> None:

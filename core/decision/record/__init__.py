@@ -5,5 +5,5 @@ It changes with every second, so it is normally written only together with anoth
 `5spot history` shows it.
 
 Start with `keeping.py`, which finds the present use. `stretches.py` splits the time since the last write,
-and `sums.py` adds it up.
+and `sums.py` adds it up. `last_size.py` keeps the host's size beside the record.
 """

@@ -14,6 +14,7 @@ from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UN
 from fivespot.core.decision.node.takes_no_pods import BLOCKING_REASONS
 from fivespot.core.decision.node.usable import is_usable
 from fivespot.core.decision.observation import Unseen
+from fivespot.core.decision.record.last_size import due_size
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since, with_joining
 from fivespot.core.decision.record.sums import UseAndReason, is_sound, state_of, with_stretches
 from fivespot.core.decision.status.judge import fault_of_unready_host
@@ -60,7 +61,10 @@ def due_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Mac
 
     It is due if `5spot history` would be wrong without it: after an upgrade, and after an outage that only
     this process knows of. `obs.unseen` ends with the first write, so a process makes at most one such write.
+    It is also due with a `due_size`, because each write of the status updates the record.
     """
+    if due_size(context, status) is not None:
+        return next_record(context, status)
     outage = context.obs.unseen
     if outage is None or not context.obs.keeps_record or status != context.status:
         return None

@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_record import MachineRecord
-from fivespot.core.api.machine_status import HostSize, LastJoin, ScheduledMachineStatus, Taint
+from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
@@ -23,6 +23,7 @@ from fivespot.core.decision.phase import Existence, Phase, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.reclaim.forgetting import kept_reclaim
 from fivespot.core.decision.record.keeping import next_record
+from fivespot.core.decision.record.last_size import next_size
 from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.public_text import message_without_cause
@@ -116,7 +117,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         status = stored
         has_changed = False
     # These two fields serve only reports, so they change only with another field; but see `due_record`.
-    if has_changed and (size := _last_size(context, status)) != stored.last_size:
+    if has_changed and (size := next_size(context, status)) != stored.last_size:
         status = attrs.evolve(status, last_size=size)
     if has_changed and context.obs.keeps_record:
         status = attrs.evolve(status, record=next_record(context, status))
@@ -142,16 +143,6 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
 def _log_message(context: ReconcileContext, plan: Plan, status: ScheduledMachineStatus) -> str:
     hides_cause = context.obs.keeps_record is False
     return (message_without_cause(context, plan) if hides_cause else None) or status.message or ""
-
-
-def _last_size(context: ReconcileContext, status: ScheduledMachineStatus) -> HostSize | None:
-    """Return the size of a Node that will be deleted with its Machine; else the stored size.
-
-    It is read up to the start of the removal. A host reports its GPUs late, and may lose them in its drain.
-    """
-    node = value_of(context.node)
-    is_in_loan = status.machine_ref is not None and (status.ready or context.status.ready)
-    return (node.size if node is not None and is_in_loan else None) or status.last_size
 
 
 def _uses_old_connection(context: ReconcileContext) -> bool:

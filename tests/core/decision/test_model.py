@@ -191,6 +191,6 @@ def test_record_changes_no_decision_and_precedes_no_action():
         kept = attrs.evolve(with_status(obs, record=full), keeps_record=True, unseen=Unseen(None))
         plain, recorded = decide(obs, NOW), decide(kept, NOW)
         without_record = attrs.evolve(recorded.status, record=None)
-        assert attrs.evolve(recorded, status=without_record, due_record=None) == plain, case
+        assert attrs.evolve(recorded, status=without_record, due_record=None, due_size=None) == plain, case
         assert recorded.due_record is None or (plain.status == obs.machine.status and not plain.groups), case
         assert (recorded.status.record == full) is (plain.status == obs.machine.status), case

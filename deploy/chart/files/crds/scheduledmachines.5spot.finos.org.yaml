@@ -1159,7 +1159,7 @@ spec:
                 - countedUntil
                 - use
               lastSize:
-                description: 'With Cluster API: the host''s size in its last loan, for `5spot pool`. It changes only together with another field.'
+                description: The host's size in its last loan, for `5spot history` and `5spot pool`. It changes together with another field, and if a lent Node reports other cores or GPUs.
                 type: object
                 properties:
                   millicores:
