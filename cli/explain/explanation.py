@@ -6,7 +6,7 @@ with `instant`. An empty label continues the row above. A row with an empty text
 
 from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
-from typing import assert_never
+from typing import Final, assert_never
 
 import attrs
 
@@ -24,19 +24,26 @@ from fivespot.core.names import OVERRIDE
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
 from fivespot.core.protocol.request import NO_REASON
 from fivespot.core.public.remarks import Remark
-from fivespot.core.texts.phrases import count_with_noun, join_first_names, one_line
+from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order, one_line
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import NO_END, format_instant
 from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 
+_MAX_PODS_NAMED: Final = 10
+
 
 def as_lines(
-    explained: Explanation, timezone: str, remarks: Sequence[Remark], last_window: str
+    explained: Explanation,
+    timezone: str,
+    remarks: Sequence[Remark],
+    last_window: str,
+    pods: Sequence[str] | None,
 ) -> Iterator[str]:
     """Yield the result, the facts behind it, and the rules by precedence.
 
-    `last_window` says how long the host was lent when it was last offered.
+    `last_window` says how long the host was lent when it was last offered. `pods` are the borrowers' pods
+    on it; None if they were not listed.
     """
     local = zone(timezone)
 
@@ -50,6 +57,7 @@ def as_lines(
     facts = [
         ("at", f"{format_instant(explained.at)} ({format_local_time(explained.at, local)}, {local.key})"),
         *_state_facts(explained, instant),
+        ("pods now", _pods_text(pods)),
         *((each.level.value, one_line(each.message)) for each in remarks),
         *_notice_facts(explained.notice, instant),
         *_removal_facts(explained.stored.shutdown, instant),
@@ -74,6 +82,12 @@ def _distance(at: datetime, now: datetime) -> str:
     if at < now:
         return f"{format_duration(now - at)} ago"
     return "now"
+
+
+def _pods_text(pods: Sequence[str] | None) -> str:
+    if pods is None:
+        return ""
+    return join_in_order(pods, _MAX_PODS_NAMED) or "none of a borrower"
 
 
 def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:

@@ -7,6 +7,7 @@ import click
 
 from fivespot.core.api.common import OBJECT_NAME
 from fivespot.core.names import MACHINE_GROUP
+from fivespot.core.texts.object_names import as_name, shortened_name
 
 _KINDS: Final = ("sm", "scheduledmachine", "scheduledmachines")
 _LONGEST: Final = 63
@@ -58,9 +59,24 @@ class MachineName(ObjectName):
         if len(prefixes) > 1:
             self.fail(f"{value!r}: write NAME, sm/NAME or NAMESPACE/NAME", param, ctx)
         namespace = [NAMESPACE.convert(part, param, ctx) for part in prefixes]
-        return "/".join([*namespace, super().convert(name, param, ctx)])
+        return "/".join([*namespace, super().convert(self._object_name(name), param, ctx)])
+
+    def _object_name(self, typed: str) -> str:
+        return typed
+
+
+class MachineNameAsInSheet(MachineName):
+    """Also accepts a name that `5spot init` would rename, such as `Lab PC 3`. A valid name means itself.
+
+    It is only for commands that read: `desk-1*` must not change the machine `desk-1`.
+    """
+
+    def _object_name(self, typed: str) -> str:
+        name = shortened_name(as_name(typed))
+        return name if re.fullmatch(str(OBJECT_NAME.pattern), name) else typed  # an error quotes the user
 
 
 MACHINE: Final = MachineName("a machine", _LONGEST)
+MACHINE_AS_IN_SHEET: Final = MachineNameAsInSheet("a machine", _LONGEST)
 OBJECT: Final = ObjectName("an object", int(OBJECT_NAME.max_length or 0))
 NAMESPACE: Final = ObjectName("a namespace", _LONGEST, dots=False)
