@@ -1,6 +1,7 @@
 """`5spot history`: how the offered time of each host was used."""
 
 import asyncio
+from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import click
@@ -19,7 +20,8 @@ from fivespot.cli.shared.options.instants import (
     instant_of,
     use_sandbox_clock_if_any,
 )
-from fivespot.cli.shared.options.selection import machines_argument, selection_options
+from fivespot.cli.shared.options.objects import MACHINE_AS_IN_SHEET
+from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.printing.output import echo_json, output_option
 from fivespot.cli.shared.printing.remarks import (
     deferred_remarks,
@@ -52,7 +54,7 @@ _NO_RECORD = (
 
 
 @click.command("history")
-@machines_argument
+@click.argument("machines", nargs=-1, type=MACHINE_AS_IN_SHEET, metavar="[MACHINE]...")
 @selection_options("the namespace of the context; in files, all")
 @click.option(
     "--month",
@@ -101,7 +103,8 @@ def command(
       5spot history -A -o html > hours.html  # a page to mail
 
     A host is offered while its schedule is active, or an override says on. Each such stretch is a window.
-    Lent means that the Node could take pods, and not that any ran.
+    Lent means that the Node could take pods, and not that any ran. Core-hours and GPU-hours are the lent
+    hours times the size of a host in its last loan.
 
     The record is in the status of each machine. With -f, the command reads an export, and says on standard
     error until when it counts. It only reads, and its exit status is 0 also if a host has lost a window.
@@ -142,10 +145,21 @@ def command(
         remarks += _other_month_warnings(report, month or "this", current_time() if paths else at, display_tz)
     if paths and last_write(fleet) is not None:
         remarks.append(_counted_until(report, is_given=exported_at is not None))
+    remarks += _size_notes(report, output)
     is_named = bool(selection.names) and len(machine_histories) == 1
     with deferred_remarks():
         echo_remarks(map(on_one_line, remarks))
         _print(report, output, by_month=bool(month or label), is_named=is_named)
+
+
+def _size_notes(report: HistoryReport, output: str) -> Iterator[Remark]:
+    if machines := report.lent_without_size():
+        text = f"the core-hours and GPU-hours of {join_first_names(machines)} are unknown"
+        yield note("SizeUnknown", "", text, "the next loan records the size", machines=machines)
+    if output == "csv":  # the other formats have room to say this
+        yield note(
+            "SizeOfLastLoan", "", "core_hours and gpu_hours use the size of each host in its last loan"
+        )
 
 
 def _counted_until(report: HistoryReport, *, is_given: bool) -> Remark:

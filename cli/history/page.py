@@ -4,7 +4,14 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from fivespot.cli.history.rules import HistoryReport
-from fivespot.cli.history.tables import LENT_IS_NOT_USED_TEXT, RECORD_GAP_TEXT, month_name
+from fivespot.cli.history.tables import (
+    LAST_SIZE_TEXT,
+    LENT_IS_NOT_USED_TEXT,
+    RECORD_GAP_TEXT,
+    month_name,
+    resource_cells,
+    resources_line,
+)
 from fivespot.cli.shared.printing.words import format_day_and_time
 from fivespot.cli.shared.views.page import template_file, template_named
 from fivespot.cli.shared.views.rules.windows import WindowOutcome, fault_in_words, result_of, why_not_lent
@@ -49,6 +56,9 @@ def page_of_history(report: HistoryReport, remarks: Iterable[Remark] = ()) -> st
         windows=MAX_RECORDED_WINDOWS,
         gap=RECORD_GAP_TEXT,
         not_used=LENT_IS_NOT_USED_TEXT,
+        last_size=LAST_SIZE_TEXT,
+        resources=resources_line(report),
+        resource_cells=resource_cells,
         hours=hours,
         share=_share,
         result_of=result_of,

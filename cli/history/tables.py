@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import Any, Final
 
-from fivespot.cli.history.rules import HistoryReport
+from fivespot.cli.history.rules import HistoryReport, ResourceHours, resource_hours
 from fivespot.cli.shared.printing.spreadsheet import csv_line
-from fivespot.cli.shared.printing.words import format_day_and_time
+from fivespot.cli.shared.printing.words import format_day_and_time, format_hours_number
 from fivespot.cli.shared.views.rules.windows import (
     WindowOutcome,
     causes_of,
@@ -22,6 +22,7 @@ from fivespot.cli.shared.views.rules.windows import (
     why_not_lent,
 )
 from fivespot.cli.shared.views.windows import hours, period_as_json, window_name
+from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_record import Period
 from fivespot.core.decision.record.sums import MAX_RECORDED_WINDOWS, total
 from fivespot.core.library.history import (
@@ -29,6 +30,7 @@ from fivespot.core.library.history import (
     MachineHistory,
     fault_reasons,
     period_as_row,
+    rounded_hours,
     worst_first,
 )
 from fivespot.core.texts.phrases import count_with_noun
@@ -36,10 +38,13 @@ from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 
 LENT_IS_NOT_USED_TEXT: Final = "Lent means that a Node could take pods, and not that any ran."
+LAST_SIZE_TEXT: Final = "Core-hours and GPU-hours are lent hours times the size of a host in its last loan."
 RECORD_GAP_TEXT: Final = "no controller ran or the schedule gave no answer; windows may be missing"
 _MARKS: Final = dict(zip(WindowOutcome, "█▄·!?", strict=True))
 _ASCII_MARKS: Final = dict(zip(WindowOutcome, "#+.!?", strict=True))
 _SHOWN_USES: Final = TIME_USE_NAMES[:-1]
+_HOUR_HEADS: Final = (*map(str.upper, _SHOWN_USES), "CORE-HOURS", "GPU-HOURS")
+_FOOTER: Final = (LENT_IS_NOT_USED_TEXT, LAST_SIZE_TEXT)
 _MAX_TERMINAL_ROWS: Final = 40
 """The most rows that a table has on a terminal, so that the worst hosts do not scroll out of sight."""
 
@@ -47,6 +52,23 @@ _MAX_TERMINAL_ROWS: Final = 40
 def month_name(month: datetime) -> str:
     """Return the name of a month, such as `March 2026`."""
     return f"{month:%B %Y}"
+
+
+def resource_cells(resources: ResourceHours) -> list[str]:
+    """Return core-hours and GPU-hours for a table, each as `96.0`, `at least 96.0` or `unknown`."""
+    prefix = "at least " if resources.unknown_size else ""
+    figures = (resources.cores, resources.gpus)
+    return ["unknown" if each is None else prefix + format_hours_number(each) for each in figures]
+
+
+def resources_line(report: HistoryReport) -> str:
+    """Return the sentence with the month's core-hours and GPU-hours of all machines."""
+    resources = report.month_resources(report.histories)
+    cores, gpus = resource_cells(resources)
+    line = f"Core-hours: {cores}. GPU-hours: {gpus}."
+    if resources.unknown_size:
+        line += f" For {format_hours_number(resources.unknown_size)} lent hours, the host's size is unknown."
+    return line
 
 
 def fleet_table(report: HistoryReport) -> Iterator[str]:
@@ -59,7 +81,7 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
             f"{sum(each.lent > 0 for each in last_windows)} of {count_with_noun(len(last_windows), 'host')}"
         )
         yield f"{title}: {lent_hosts} lent, for {hours(sums.lent)} of {hours(sums.offered)} hours."
-    yield _month_line(report)
+    yield from _month_lines(report)
     yield ""
     head = ("MACHINE", f"LAST {MAX_RECORDED_WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
     yield from _table_for_screen(
@@ -67,7 +89,7 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
     )
     yield ""
     yield "   ".join(f"{mark} {result.value}" for result, mark in marks.items())
-    yield LENT_IS_NOT_USED_TEXT
+    yield from _FOOTER
 
 
 def _fleet_row(
@@ -85,6 +107,10 @@ def _fleet_row(
 def windows_table(report: HistoryReport) -> Iterator[str]:
     """Yield the lines of a table with the recorded windows and months of the report's only machine."""
     (history,) = report.histories
+
+    def cells(period: Period | None) -> list[str]:
+        return _hour_cells(period, resource_hours([(history, period)] if period else ()))
+
     yield (
         f"{history.machine}, "
         f"in hours until {format_day_and_time(report.at, report.timezone)} ({report.timezone})"
@@ -93,52 +119,53 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
     rows = [
         [
             window_name(each, report.timezone),
-            *_hour_cells(None if each.unwatched else each),
+            *cells(None if each.unwatched else each),
             _causes_cell(each),
         ]
         for each in history.windows
     ]
-    rows += [
-        [f"{month_name(each.start)} (UTC)", *_hour_cells(each), _faults_cell(each)] for each in history.months
-    ]
-    yield from aligned_lines([["PERIOD", *map(str.upper, _SHOWN_USES), "NOT LENT BECAUSE"], *rows])
+    rows += [[f"{month_name(each.start)} (UTC)", *cells(each), _faults_cell(each)] for each in history.months]
+    yield from aligned_lines([["PERIOD", *_HOUR_HEADS, "NOT LENT BECAUSE"], *rows])
     yield ""
-    yield LENT_IS_NOT_USED_TEXT
+    yield from _FOOTER
 
 
 def month_table(report: HistoryReport) -> Iterator[str]:
     """Yield the lines of `5spot history --month`: the hours of each machine, or of each value of `--by`."""
-    yield _month_line(report)
+    yield from _month_lines(report)
     yield ""
     names = [report.label.upper(), "HOSTS"] if report.label else ["MACHINE"]
     rows = [
         [
             *map(str, _group_cells(report, each.name, each.hosts)),
-            *_hour_cells(each.sums),
+            *_hour_cells(each.sums, each.resources),
             _faults_cell(each.sums),
         ]
         for each in report.groups()
     ]
-    yield from _table_for_screen([*names, *map(str.upper, _SHOWN_USES), "FAULTS"], rows)
+    yield from _table_for_screen([*names, *_HOUR_HEADS, "FAULTS"], rows)
     yield ""
-    yield LENT_IS_NOT_USED_TEXT
+    yield from _FOOTER
 
 
 def _group_cells(report: HistoryReport, name: str, hosts: int) -> list[str | int]:
     return [name, hosts] if report.label else [name]
 
 
-def _month_line(report: HistoryReport) -> str:
+def _month_lines(report: HistoryReport) -> list[str]:
     title = f"{month_name(report.month)} (UTC)"
     sums = report.month_total()
     if sums is None:
-        return f"{title}: no offered time is on record."
+        return [f"{title}: no offered time is on record."]
     gaps = f" For {hours(sums.unwatched)} more hours, {RECORD_GAP_TEXT}." if sums.unwatched else ""
-    return f"{title}: {hours(sums.lent)} of {hours(sums.offered)} offered hours lent.{gaps}"
+    lent = f"{title}: {hours(sums.lent)} of {hours(sums.offered)} offered hours lent.{gaps}"
+    return [lent, resources_line(report)]
 
 
-def _hour_cells(period: Period | None) -> list[str]:
-    return [hours(getattr(period, use)) if period is not None else "-" for use in _SHOWN_USES]
+def _hour_cells(period: Period | None, resources: ResourceHours) -> list[str]:
+    if period is None:
+        return ["-"] * len(_HOUR_HEADS)
+    return [*(hours(getattr(period, use)) for use in _SHOWN_USES), *resource_cells(resources)]
 
 
 def _causes_cell(window: Period) -> str:
@@ -171,20 +198,26 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
     """Yield the lines of `5spot history -o csv`: a header, and a line for each window of each machine.
 
     With `by_month`, each line has the month's sums instead: for one machine, or with `--by LABEL` for all
-    machines that have the same value of that label. Times are in UTC.
+    machines that have the same value of that label. Times are in UTC. An empty cell is unknown.
     """
     # An empty period supplies the column names. It also supplies the sums of a group without a record.
     empty = Period(start=report.month, end=report.month)
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]
+        resource_names = ["core_hours", "gpu_hours", "unknown_size_hours"]
         rows = (
-            [*_group_cells(report, group.name, group.hosts), *period_as_row(group.sums or empty).values()]
+            [
+                *_group_cells(report, group.name, group.hosts),
+                *period_as_row(group.sums or empty).values(),
+                *map(rounded_hours, group.resources),
+            ]
             for group in report.groups()
         )
     else:
         names = ["machine"]
+        resource_names = ["core_hours", "gpu_hours"]
         rows = ([*record.values()] for each in report.histories for record in each.records())
-    yield csv_line([*names, *period_as_row(empty)])
+    yield csv_line([*names, *period_as_row(empty), *resource_names])
     yield from map(csv_line, rows)
 
 
@@ -194,20 +227,30 @@ def as_json(report: HistoryReport) -> dict[str, Any]:
     document: dict[str, Any] = {
         "at": format_instant(report.at),
         "month": f"{report.month:%Y-%m}",
-        "total": sums and period_as_json(sums),
+        "total": sums and _as_json(sums, report.month_resources(report.histories)),
         "machines": [
             {
                 "machine": each.machine,
                 "open": each.is_open,
-                "windows": [*map(period_as_json, each.windows)],
-                "months": [*map(period_as_json, each.months)],
+                "windows": [_as_json(it, resource_hours([(each, it)])) for it in each.windows],
+                "months": [_as_json(it, resource_hours([(each, it)])) for it in each.months],
+                "lastSize": each.last_size and encode(each.last_size),
             }
             for each in worst_first(report.histories)
         ],
     }
     if report.label:
         document["groups"] = [
-            {"value": each.name, "hosts": each.hosts, "total": each.sums and period_as_json(each.sums)}
+            {
+                "value": each.name,
+                "hosts": each.hosts,
+                "total": each.sums and _as_json(each.sums, each.resources),
+            }
             for each in report.groups()
         ]
     return document
+
+
+def _as_json(period: Period, resources: ResourceHours) -> dict[str, object]:
+    keys = ("coreHours", "gpuHours", "unknownSizeHours")
+    return period_as_json(period) | dict(zip(keys, map(rounded_hours, resources), strict=True))

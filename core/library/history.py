@@ -7,6 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_record import FaultTime, Period
+from fivespot.core.api.machine_status import HostSize
 from fivespot.core.decision.observation import MachineView, Unseen
 from fivespot.core.decision.record.stretches import stretches_since
 from fivespot.core.decision.record.sums import is_sound, month_of, state_of, with_stretches
@@ -17,7 +18,7 @@ from fivespot.core.public.values import short_repr
 from fivespot.core.texts.phrases import natural_order
 from fivespot.core.times.instant import format_instant, require_aware
 
-type Cell = str | float | datetime
+type Cell = str | float | datetime | None
 TIME_USE_NAMES: Final = (
     "offered",
     "lent",
@@ -29,6 +30,7 @@ TIME_USE_NAMES: Final = (
     "unwatched",
 )
 """The names of a period's durations. `offered` is the sum of the six that follow it."""
+_A_PERIOD: Final = "a window or a month of the history"
 _JUST_NOW: Final = timedelta(minutes=1)
 
 
@@ -42,6 +44,7 @@ class MachineHistory:
             the record.
         months: the last month and the present one in UTC, as far as they have any time.
         is_open: whether the last window has not ended yet.
+        last_size: the host's `millicores`, `memory_bytes` and `gpus` in its last loan; None if unknown.
     """
 
     machine: str
@@ -49,6 +52,7 @@ class MachineHistory:
     windows: tuple[Period, ...] = ()
     months: tuple[Period, ...] = ()
     is_open: bool = False
+    last_size: HostSize | None = None
 
     __repr__ = short_repr()
 
@@ -65,10 +69,25 @@ class MachineHistory:
         first = month_of(require_aware(at))
         return next((each for each in self.months if each.start == first), None)
 
+    def core_hours(self, period: Period) -> float | None:
+        """Return the lent hours of a window or a month, times the cores of `last_size`; None without that."""
+        require_type("period", period, Period, _A_PERIOD)
+        return period.lent * self.last_size.millicores / 3_600_000 if self.last_size else None
+
+    def gpu_hours(self, period: Period) -> float | None:
+        """Return the lent hours of a window or a month, times the GPUs of `last_size`; None without that."""
+        require_type("period", period, Period, _A_PERIOD)
+        return period.lent * self.last_size.gpus / 3600 if self.last_size else None
+
     def records(self) -> Iterator[dict[str, Cell]]:
         """Yield a flat mapping for each window, with hours: the rows of `5spot history -o csv`."""
         for window in self.windows:
-            yield {"machine": self.machine, **period_as_row(window)}
+            yield {
+                "machine": self.machine,
+                **period_as_row(window),
+                "core_hours": rounded_hours(self.core_hours(window)),
+                "gpu_hours": rounded_hours(self.gpu_hours(window)),
+            }
 
 
 def histories(
@@ -106,8 +125,9 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     """
     meta = machine.metadata
     record = machine.status.record
+    size = _size_if_sound(machine.status.last_size)
     if record is None or at is None or not is_sound(record):
-        return MachineHistory(machine=meta.key, labels=meta.labels)
+        return MachineHistory(machine=meta.key, labels=meta.labels, last_size=size)
     now = at.replace(microsecond=0)
     up_to_now = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
     last_window = up_to_now.windows[-1] if up_to_now.windows else None
@@ -123,12 +143,23 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
         windows=up_to_now.windows,
         months=up_to_now.months,
         is_open=is_last_window_open,
+        last_size=size,
     )
+
+
+def _size_if_sound(size: HostSize | None) -> HostSize | None:
+    # A user may write anything into a status, and a missing field is decoded as 0.
+    return size if size is not None and 0 < size.millicores < 2**63 and 0 <= size.gpus < 2**63 else None
+
+
+def rounded_hours(hours: float | None) -> float | None:
+    """Return hours as an export has them, exact to a second. None, which is unknown, stays."""
+    return None if hours is None else round(hours, 4)
 
 
 def period_as_row(period: Period) -> dict[str, Cell]:
     """Return a period as a row for export: its start and end, the hours of each use, and its faults."""
-    hours = {f"{use}_hours": round(getattr(period, use) / 3600, 4) for use in TIME_USE_NAMES}
+    hours = {f"{use}_hours": rounded_hours(getattr(period, use) / 3600) for use in TIME_USE_NAMES}
     return {"start": period.start, "end": period.end, **hours, "faults": " ".join(fault_reasons(period))}
 
 

@@ -214,6 +214,33 @@ def test_waiting_owner_is_named_or_said_to_be_unknown(world: World, command: str
             assert (need in done.err) != sees, (user, said)
 
 
+@pytest.mark.parametrize("name", ["desk-1", "desk-3"], ids=["plain Node", "Cluster API"])
+def test_only_an_administrator_sees_the_pods(world: World, name: str) -> None:
+    plane = world.plane if name in PLAIN else world.child
+    spec = {"nodeName": name, "containers": [{"name": "sums", "image": "sums"}]}
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name, "namespace": "default"},
+        "spec": spec,
+    }
+    plane.kubectl("apply", "-f", "-", input=manifests(pod))
+    line = f"explain {NAMESPACE}/{name.upper().replace('-', '_')} --allow-local-child -o json"
+    found = [json.loads(_run(world, group, line).out).get("pods") for group in (ADMIN.group, "all-team")]
+    plane.kubectl("delete", "pod", name, "-n", "default", "--force")
+    assert found == [[f"default/{name}"], None]
+
+
+def test_history_has_the_size_in_and_after_a_loan(world: World) -> None:
+    machines = json.loads(_run(world, "viewers", f"history -n {NAMESPACE} -o json").out)["machines"]
+    assert len(machines) == len(PLAIN + JOINING)
+    for machine in machines:
+        cores = machine["lastSize"]["millicores"] / 1000
+        window = machine["windows"][0]
+        assert cores > 0
+        assert window["coreHours"] == pytest.approx(window["seconds"]["lent"] / 3600 * cores, abs=0.0001)
+
+
 @pytest.mark.parametrize(
     ("group", "line", "note"),
     [

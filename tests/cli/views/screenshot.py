@@ -52,12 +52,13 @@ def lab() -> list[Manifest]:
     schedule, *machines = stored([nights("19:00", "07:00", "UTC"), *desks(len(last_nights))], MORNING + HOUR)
     for machine, last in zip(machines, last_nights, strict=True):
         machine["status"]["record"] = record_of([WHOLE] * (18 - len(last)) + last, MORNING)
+        machine["status"]["lastSize"] = {"millicores": 16_000, "memoryBytes": 2**36, "gpus": 1}
     return placed("lab", [schedule, *machines])
 
 
 def history_page(folder: Path) -> Path:
     """Write the page of `5spot history` for the lab."""
-    done = run("history", "-f", written(folder, *lab()), "-o", "html")
+    done = run("history", "-f", written(folder, *lab()), "--month", "2026-03", "-o", "html")
     assert done.status == 0, done.err
     page = folder / "history.html"
     page.write_text(done.out, encoding="utf-8")

@@ -43,7 +43,7 @@ def test_table_has_the_totals_and_the_host_with_a_fault_first(export: Path) -> N
 def test_name_shows_each_window_in_the_zone_that_is_asked_for(export: Path) -> None:
     out = history(export, "desk-02", "--display-tz", "Asia/Tokyo")
     assert words(out, "its owner") == (
-        "Wed 04 Mar 03:30 to Wed 04 Mar 15:30 12.0 7.0 0.0 5.0 0.0 0.0 0.0 its owner"
+        "Wed 04 Mar 03:30 to Wed 04 Mar 15:30 12.0 7.0 0.0 5.0 0.0 0.0 0.0 unknown unknown its owner"
     )
     assert words(out, "February").startswith("February 2026 (UTC) 5.5 5.5")
 
@@ -73,7 +73,7 @@ def test_late_wake_is_no_cause(tmp_path: Path) -> None:
 
 def test_month_is_added_up_by_a_label(export: Path) -> None:
     out = history(export, "--by", "room")
-    assert [line.split()[:4] for line in out.splitlines()[3:5]] == [
+    assert [line.split()[:4] for line in out.splitlines()[4:6]] == [
         ["b", "1", "42.5", "18.4"],
         ["a", "2", "85.0", "79.8"],
     ]
