@@ -15,11 +15,9 @@ from fivespot.adapters.files.paths import Text, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
 from fivespot.adapters.files.yaml import read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem, flatten_list_items
-from fivespot.core.library.references import missing_providers
 from fivespot.core.public.remarks import Remark, info
-from fivespot.core.texts.phrases import count_with_noun, escape_controls, join_first_names
+from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
 @attrs.frozen
@@ -56,17 +54,8 @@ def load(
     """
     named = [paths] if isinstance(paths, str | Path) else paths
     contents = read_contents(named, kustomize=kustomize, as_deployed=as_deployed)
-    fleet = Fleet.from_documents(contents.documents, contents.problems, allowed)
+    fleet = Fleet.from_documents(contents.documents, contents.problems, allowed, strict=False)
     return attrs.evolve(fleet, remarks=tuple(contents.remarks))
-
-
-def require_whole(fleet: Fleet, paths: Sequence[str]) -> None:
-    """Raise FivespotError if the fleet of `paths` has a problem or a misspelt reference, or is empty."""
-    misspelt = (each.message for each in missing_providers(fleet, only_misspelt=True))
-    if refusals := [*map(str, fleet.problems), *misspelt]:
-        raise FivespotError("\n".join(map(escape_controls, refusals)))
-    if not fleet.machines and not fleet.providers:
-        raise FivespotError(f"no ScheduledMachine and no provider in {paths}; check the path")
 
 
 def read_contents(

@@ -39,7 +39,7 @@ def command(paths: tuple[str, ...], output: str) -> None:
         paths, on_text=lambda text: content_by_file.update({text.file: text.content}), as_deployed=False
     )
     migrated = list(migrate(documents))
-    require_valid_fleet(Fleet.from_documents(migrated, problems), paths, "migrated")
+    require_valid_fleet(Fleet.from_documents(migrated, problems, strict=False), paths, "migrated")
     converted = [without_credentials(document.body) for document in without_copies(migrated)]
     echo_manifests((body for body, _ in converted), output)
     losses = [loss_warning(document.body) for document in without_copies(documents)]

@@ -82,7 +82,7 @@ def command(
         attrs.evolve(document, body={key: value for key, value in document.body.items() if key != "status"})
         for document in loaded
     ]
-    fleet = Fleet.from_documents(documents, problems, allowed)
+    fleet = Fleet.from_documents(documents, problems, allowed, strict=False)
     require_valid_fleet(fleet, paths, "applied")
     plays_demo = not paths and not start
     if plays_demo:

@@ -90,7 +90,9 @@ def from_files(old_path: str, new_path: str, selection: Selection, allowed: Allo
     """
     namespace = selection.namespace or DEFAULT_NAMESPACE
     old = _checked_fleet(
-        Fleet.from_documents(_consume_into_namespace(_read_documents(old_path), namespace), allowed=allowed)
+        Fleet.from_documents(
+            _consume_into_namespace(_read_documents(old_path), namespace), allowed=allowed, strict=False
+        )
     )
     new = _checked_fleet(
         applied(
@@ -168,7 +170,9 @@ def _namespaces_to_compare(
     named_namespaces = namespaces_of((in_namespace(each, default_namespace) for each in documents), allowed)
     if not named_namespaces:
         # The documents have no valid machine or provider. This call ends the command, and says why.
-        require_valid_fleet(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
+        require_valid_fleet(
+            Fleet.from_documents(documents, allowed=allowed, strict=False), [path], "compared"
+        )
     if selection.namespace or selection.all_namespaces:
         return [selection.scope()]
     return [*named_namespaces]

@@ -68,7 +68,7 @@ def fleet_pattern(options: InitOptions) -> FleetPattern:
 
 def _file_pattern(options: InitOptions, path: str) -> FleetPattern:
     documents, problems = load_documents([path])
-    fleet = Fleet.from_documents(documents, problems, options.allowed)
+    fleet = Fleet.from_documents(documents, problems, options.allowed, strict=False)
     require_valid_fleet(fleet, [path], done="printed")
     for_nodes = bool(options.nodes) if options.nodes or options.cluster_name else None
     bodies = [document.body for document in documents]

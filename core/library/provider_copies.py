@@ -35,7 +35,7 @@ def without_copies(documents: Iterable[Document]) -> Iterator[Document]:
 def problems_of_copies(providers: Iterable[Document]) -> tuple[Problem, ...]:
     """Return the problems of the providers that have several documents, such as copies that differ."""
     repeated = (each for same in grouped(providers, _key).values() if len(same) > 1 for each in same)
-    return Fleet.from_documents(repeated).problems
+    return Fleet.from_documents(repeated, strict=False).problems
 
 
 def differing_copy_notes(fleet: Fleet) -> list[Remark]:

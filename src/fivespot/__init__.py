@@ -57,7 +57,7 @@ def load(
     import os
 
     from fivespot.adapters.files.fleet import load as load_files
-    from fivespot.adapters.files.fleet import require_whole
+    from fivespot.core.library.fleet import require_whole
     from fivespot.core.public.arguments import one_or_many, require_flag
 
     require_flag("kustomize", kustomize)
@@ -66,7 +66,7 @@ def load(
     files = [os.fsdecode(path) for path in named]
     fleet = load_files(files, kustomize=kustomize, as_deployed=strict)
     if strict:
-        require_whole(fleet, files)
+        require_whole(fleet, f"{files}; check the path")
     return fleet
 
 

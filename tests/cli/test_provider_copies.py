@@ -48,7 +48,7 @@ def test_other_second_documents_are_refused(subtests):
         (DESK, DESK),
     ]:
         with subtests.test(str(second)):
-            (problem,) = Fleet.from_documents([first, second]).problems
+            (problem,) = Fleet.from_documents([first, second], strict=False).problems
             assert REFUSED in problem.remedy
 
 

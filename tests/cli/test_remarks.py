@@ -44,7 +44,9 @@ def test_run_has_the_warnings_of_the_command(folder: Path) -> None:
 
 
 def test_run_warns_of_refused_documents() -> None:
-    fleet = Fleet.from_documents([nights(), plain_desk("desk-1"), plain_desk("desk-2", priority=900)])
+    fleet = Fleet.from_documents(
+        [nights(), plain_desk("desk-1"), plain_desk("desk-2", priority=900)], strict=False
+    )
     (remark,) = simulate(fleet, start=START, end=START + timedelta(1)).remarks
     assert (remark.level, remark.code, "desk-2" in remark.text) == (Level.WARNING, "NotSimulated", True)
 

@@ -55,7 +55,7 @@ def _desks(*keys: str) -> Fleet:
         documents.append(
             builders.changed(builders.scheduled_machine(name), {"metadata.namespace": namespace})
         )
-    return Fleet.from_documents(documents)
+    return Fleet.from_documents(documents, strict=False)
 
 
 def test_short_name_means_the_same_machine_everywhere() -> None:
@@ -166,7 +166,9 @@ def test_errors_have_field_value_and_remedy() -> None:
 
 
 def test_problems_of_documents_without_files_have_no_place() -> None:
-    fleet = Fleet.from_documents([builders.scheduled_machine("desk-1", priority=300), {"kind": "Pod"}])
+    fleet = Fleet.from_documents(
+        [builders.scheduled_machine("desk-1", priority=300), {"kind": "Pod"}], strict=False
+    )
     assert [str(problem) for problem in fleet.problems] == [
         "ScheduledMachine desk-1: spec.priority: 300 is refused: write a whole number from 0 to 255",
         "Pod: apiVersion: every document needs apiVersion and kind",
@@ -205,6 +207,23 @@ def test_answers_name_each_provider_with_its_machines() -> None:
     assert nights.until == datetime(2026, 3, 2, 9, tzinfo=UTC)
 
 
+@pytest.mark.parametrize(
+    ("documents", "said"),
+    [
+        ([builders.time_based(), builders.scheduled_machine("b", killIfComands=["java"])], "killIfComands"),
+        (
+            [builders.time_based("night"), builders.scheduled_machine(schedule=builders.reference("nigth"))],
+            "did you mean night",
+        ),
+        ([], "no ScheduledMachine and no provider"),
+    ],
+)
+def test_documents_are_refused_unless_strict_is_off(documents, said) -> None:
+    with pytest.raises(fivespot.core.FivespotError, match=said):
+        Fleet.from_documents(documents)
+    assert len(Fleet.from_documents(documents, strict=False).providers) == len(documents[:1])
+
+
 def test_crds_of_5_spot_are_ignored_and_others_counted() -> None:
     def definition(group: object) -> dict[str, object]:
         return {
@@ -216,5 +235,5 @@ def test_crds_of_5_spot_are_ignored_and_others_counted() -> None:
     documents = [
         definition(group) for group in ("spotschedules.5spot.finos.org", "5spot.finos.org", "example.com", 7)
     ]
-    found = fivespot.core.Fleet.from_documents([*documents, {**documents[0], "spec": None}])
+    found = fivespot.core.Fleet.from_documents([*documents, {**documents[0], "spec": None}], strict=False)
     assert found.skipped == {"CustomResourceDefinition": 3}

@@ -17,11 +17,13 @@ from tests.docs import pages
 from tests.docs.sections import blocks, commands, section
 
 UNIT_TEST, FREEZE = "A unit test of a schedule", "A unit test of a freeze"
+WHAT_IF = "What if loans began an hour earlier"
 OWN_HOSTS = "Drive hosts of your own"
 RUNS = [
     ("README.md", "Dry run"),  # in test_readme.py
     ("library.md", "Python library"),
     ("library.md", "Report with pandas"),
+    ("library.md", WHAT_IF),
     ("library.md", "A typed script"),
     ("library.md", "Calendars"),
     ("library.md", "A live fleet"),  # in test_kr8s_examples.py
@@ -117,6 +119,23 @@ def test_typed_script_reclaims_the_desk() -> None:
     shutil.copytree(EXAMPLES, Path("deploy/examples"))
     events = _run(*blocks("library.md", "A typed script", "python"))["run"].script
     assert str(events[0]) == "reclaim: floor-2/desk-7"
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("zone", ["Europe/London", "America/Los_Angeles"])
+def test_what_if_gains_as_much_as_an_edited_sheet(capsys, zone) -> None:
+    def lent_hours(ends: int) -> list[float]:
+        rows = f"pc-1,9:00-{ends}:00\npc-2,Tue-Wed 8:00-{ends}:30\ngpu-1,no owner\n"
+        Path("hosts.csv").write_text(f"node,Working hours\n{rows}")
+        _save(run("init", "hosts.csv", "--timezone", zone, "--on-unlock", "--program", "java").out)
+        names = _run(*blocks("library.md", WHAT_IF, "python"))
+        return [story.hours_active for story in names["run"].machines]
+
+    earlier, today = lent_hours(17), lent_hours(18)
+    printed = [line.split() for line in capsys.readouterr().out.splitlines()[-3:]]
+    gains = {name: float(gain) for name, *_, gain in printed}
+    assert gains == {"default/pc-1": 5, "default/pc-2": 2, "default/gpu-1": 0}
+    assert [*gains.values()] == pytest.approx([a - b for a, b in zip(earlier, today, strict=True)], abs=0.05)
 
 
 def _report(capsys) -> dict[str, float]:

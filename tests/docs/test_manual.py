@@ -139,7 +139,7 @@ def test_cluster_would_accept_the_manifests():
                 for one in yaml.safe_load_all(block)
                 if isinstance(one, dict) and {"kind", "metadata"} <= set(one)
             ]
-            assert Fleet.from_documents(whole).problems == (), page.name
+            assert Fleet.from_documents(whole, strict=False).problems == (), page.name
 
 
 @pytest.mark.quick(0)

@@ -47,7 +47,7 @@ def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list
             continue
         namespace = str(meta.get("namespace"))
         if namespace not in namespaces:
-            decoded = Fleet.from_documents([document], allowed=allowed)
+            decoded = Fleet.from_documents([document], allowed=allowed, strict=False)
             if decoded.machines or decoded.providers:
                 namespaces.add(namespace)
     return sorted(namespaces)
@@ -87,7 +87,7 @@ def applied(
             return _merged_with(document, stored_providers[label].body, client_side=client_side)
         return document
 
-    new = Fleet.from_documents(map(result, documents), allowed=allowed)
+    new = Fleet.from_documents(map(result, documents), allowed=allowed, strict=False)
     # Copies that differ in the files may have the same result.
     hidden = [each for each in problems_of_copies(written_providers) if each not in new.problems]
     kept = Fleet() if prune else old

@@ -60,7 +60,9 @@ def endless_hold_warnings(output: Output, allowed: AllowedGroups, now: datetime)
         for machine in output.machines
         if value_at(machine, "spec", "reclaim", "rejoin")
     }
-    fleet = Fleet.from_documents([*output.providers, *one_for_each_schedule.values()], allowed=allowed)
+    fleet = Fleet.from_documents(
+        [*output.providers, *one_for_each_schedule.values()], allowed=allowed, strict=False
+    )
     return [
         warning(each.code, "", each.text, f"{each.remedy}, as --rejoin 2h does")
         for each in timing_pitfalls(fleet, Providers(fleet.providers), now)

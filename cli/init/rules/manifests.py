@@ -206,7 +206,7 @@ def _lint_problems(
     """
     rows = {str(row.line): row for row, _ in row_machines}
     documents = [Document(body, Origin(file=str(row.line))) for row, body in row_machines]
-    for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
+    for finding in lint(Fleet.from_documents(documents, allowed=allowed, strict=False)):
         row = rows[finding.file]
         field = finding.field.partition("[")[0]  # cut off a list index
         column = _column_of_field(field)

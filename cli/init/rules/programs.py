@@ -49,7 +49,7 @@ def require_programs(cell: str) -> None:
 
 def program_mistake(machine: Manifest, allowed: AllowedGroups) -> Remark | None:
     """Return the first error or warning of `lint` about a machine's `killIfCommands`; None without one."""
-    findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
+    findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed, strict=False))
     about_programs = (finding for finding in findings if finding.field.startswith("spec.killIfCommands"))
     return next((finding for finding in about_programs if finding.level is not Level.NOTE), None)
 

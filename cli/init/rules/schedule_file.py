@@ -113,6 +113,6 @@ def _lint_warnings(
         )
         for number, each in enumerate(followed)
     ]
-    fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers).machines)
+    fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers, strict=False).machines)
     labels = {provider.label for provider in providers}
     return [it for it in lint(fleet, at=now) if it.subject in labels and it.level is not Level.NOTE]

@@ -133,7 +133,7 @@ def load_fleet(
     """
     with progress("reading manifests"), without_garbage_collection():
         documents, problems = load_documents(paths, as_deployed=as_deployed)
-        fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
+        fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS, strict=False)
         echo_remarks(missing_namespace_warnings(documents, scope))
         del documents  # free them now, so that the next garbage collection need not scan them
     if fleet.skipped:

@@ -94,6 +94,8 @@ def test_odd_phase_and_odd_third_party_do_not_crash() -> None:
         {"metadata.namespace": [1]},
     )
     for change in odd:
-        fleet = Fleet.from_documents([builders.changed(lock, change), machine | {"status": {"phase": "Odd"}}])
+        fleet = Fleet.from_documents(
+            [builders.changed(lock, change), machine | {"status": {"phase": "Odd"}}], strict=False
+        )
         assert lint(fleet)
         assert simulate(fleet, start=START, end=END).changes

@@ -42,7 +42,7 @@ def test_fleet_is_read_with_the_allowed_groups() -> None:
     (machine,) = Fleet.from_documents([document], allowed=OWN).machines
     assert machine.view.spec is not None
     assert machine.view.spec.infrastructure_spec.api_version == "infra.example.com/v1"
-    assert Fleet.from_documents([document]).machines == ()
+    assert Fleet.from_documents([document], strict=False).machines == ()
 
 
 def test_crd_allows_the_same_groups() -> None:

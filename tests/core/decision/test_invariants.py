@@ -118,7 +118,7 @@ PROVIDERS = (
 
 
 def _stories(*providers: Manifest) -> dict[str, MachineStory]:
-    run = simulate(Fleet.from_documents([*MACHINES, *providers]), start=START, end=END)
+    run = simulate(Fleet.from_documents([*MACHINES, *providers], strict=False), start=START, end=END)
     assert not run.problems
     return {story.name: story for story in run.machines}
 

@@ -162,7 +162,7 @@ class PhaseLaws:
         if "nextTransition" in status:
             yield "status.nextTransition", datetime.fromisoformat(status["nextTransition"])
         schedule = self._here.get(SCHEDULES, machine["spec"]["schedule"]["name"])
-        fleet = Fleet.from_documents([machine, *filter(None, [schedule])])
+        fleet = Fleet.from_documents([machine, *filter(None, [schedule])], strict=False)
         if until := explain(fleet, key, now, stored=True).until:
             yield "explain", until
         if explain(fleet, key, last := end - timedelta(seconds=1)).target.up:

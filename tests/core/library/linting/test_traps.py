@@ -27,7 +27,7 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Remark]:
     """Lint the documents. If the first one is a provider, a machine refers to it."""
     kind, name = documents[0]["kind"], documents[0]["metadata"]["name"]
     machine = [] if kind == "ScheduledMachine" else [scheduled_machine(schedule=reference(name, kind))]
-    found = lint(Fleet.from_documents([*documents, *machine]), at=at)
+    found = lint(Fleet.from_documents([*documents, *machine], strict=False), at=at)
     others = ("WindowOf24Hours", UNPROTECTED)
     return [it for it in found if it.code not in others]
 

@@ -23,7 +23,7 @@ def test_exported_machines_share_a_simulation():
     for old, new in {"desk-": "pc-", "192.0.2.": "198.51.100.", '"uid": "': '"uid": "2'}.items():
         machines = machines.replace(old, new)
     twins = json.loads(machines.replace("T11:02", "T11:01"))
-    assert ["desk-11", "pc-11"] in groups_of(Fleet.from_documents([*bodies, *twins]))
+    assert ["desk-11", "pc-11"] in groups_of(Fleet.from_documents([*bodies, *twins], strict=False))
 
 
 def test_only_the_machine_with_a_harmful_reset_is_not_lent():
