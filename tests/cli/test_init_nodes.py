@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from fivespot.cli.init.rules.spelling import shortened_name
 from fivespot.core.names import (
     CAPI_DRAIN_LABEL,
     CLAIMED_BY_ANNOTATION,
@@ -15,6 +14,7 @@ from fivespot.core.names import (
     LENT_LABEL_AND_TAINT,
     NODE_MACHINE_ANNOTATION,
 )
+from fivespot.core.texts.object_names import shortened_name
 from tests.cli.floors import Floors, on_floors
 from tests.cli.init_runs import add_node, codes, of_sheet, printed, refusal, remarks, says, warned
 from tests.cli.running import run, written

@@ -7,11 +7,11 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.agent.config.patterns import ARGV_PREFIX
 from fivespot.core.api.common import OBJECT_NAME
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.linting.addresses import REMEDY, unusable_kind
+from fivespot.core.texts.object_names import as_name
 
 HOST_SPEC_PATH: Final = "spec.infrastructureSpec.spec"
 NODE_HEADINGS: Final = ("node", "node_name", "nodename")

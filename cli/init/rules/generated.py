@@ -10,12 +10,12 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from fivespot.cli.init.rules.existing import Manifest, reference_to
-from fivespot.cli.init.rules.spelling import as_name, shortened_name
 from fivespot.core.api.kinds import COMPOSITE, TIME_BASED
 from fivespot.core.api.providers import MAX_MEMBERS
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import FROM_SHEET_LABEL
 from fivespot.core.schedule.working_week import WorkingWeek
+from fivespot.core.texts.object_names import as_name, shortened_name
 
 NO_OWNER: Final = "no-owner"
 """The name of the schedule of a host without an owner."""

@@ -10,9 +10,10 @@ import attrs
 from fivespot.cli.init.rules.columns import COLUMNS, label_pairs
 from fivespot.cli.init.rules.pattern import FleetPattern, with_value, without
 from fivespot.cli.init.rules.sheet import SheetRow, column_name, filled_columns
-from fivespot.cli.init.rules.spelling import as_label, is_placeholder, label_key
+from fivespot.cli.init.rules.spelling import is_placeholder, label_key
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.public.remarks import Remark, info, warning
+from fivespot.core.texts.object_names import as_label
 from fivespot.core.texts.phrases import join_first_names
 
 _METADATA_PATHS: Final = (

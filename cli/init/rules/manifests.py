@@ -14,7 +14,7 @@ from fivespot.cli.init.rules.pattern import FleetPattern, with_value
 from fivespot.cli.init.rules.programs import why_no_program
 from fivespot.cli.init.rules.row_selection import Selection
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
-from fivespot.cli.init.rules.spelling import as_label, as_name, has_other_alphabet, is_placeholder, label_key
+from fivespot.cli.init.rules.spelling import is_placeholder, label_key
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
@@ -22,6 +22,7 @@ from fivespot.core.errors import short_repr_for_message
 from fivespot.core.library.fleet import Document, Fleet, Origin, Problem
 from fivespot.core.library.linting.findings import lint
 from fivespot.core.public.remarks import Level, Remark
+from fivespot.core.texts.object_names import as_label, as_name, has_other_alphabet
 
 _MAX_WORDS_OF_NAME: Final = 8
 
@@ -206,7 +207,7 @@ def _lint_problems(
     """
     rows = {str(row.line): row for row, _ in row_machines}
     documents = [Document(body, Origin(file=str(row.line))) for row, body in row_machines]
-    for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
+    for finding in lint(Fleet.from_documents(documents, allowed=allowed, strict=False)):
         row = rows[finding.file]
         field = finding.field.partition("[")[0]  # cut off a list index
         column = _column_of_field(field)

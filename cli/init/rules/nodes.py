@@ -4,12 +4,12 @@ from collections.abc import Mapping, Sequence
 
 from fivespot.cli.init.rules.existing import MAX_NAMES_PER_NOTE, Manifest, host_of
 from fivespot.cli.init.rules.pattern import with_value
-from fivespot.cli.init.rules.spelling import shortened_name
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.public.remarks import Remark, warning
+from fivespot.core.texts.object_names import shortened_name
 from fivespot.core.texts.phrases import join_first_names
 
 

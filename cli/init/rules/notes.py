@@ -15,10 +15,11 @@ import attrs
 from fivespot.cli.init.rules.columns import COLUMNS, HOUR_COLUMNS, NODE_HEADINGS, SPELLINGS, program_entries
 from fivespot.cli.init.rules.labels import is_label, label_cells
 from fivespot.cli.init.rules.sheet import LeftOut, Sheet, SheetRow
-from fivespot.cli.init.rules.spelling import as_label, as_name, is_placeholder, label_key
+from fivespot.cli.init.rules.spelling import is_placeholder, label_key
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.errors import short_repr_for_message
 from fivespot.core.public.remarks import Remark, info, note, warning
+from fivespot.core.texts.object_names import as_label, as_name
 from fivespot.core.texts.phrases import join_in_order
 
 _MAX_EXAMPLES: Final = 10

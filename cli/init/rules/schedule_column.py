@@ -21,10 +21,11 @@ from fivespot.cli.init.rules.notes import line_ranges
 from fivespot.cli.init.rules.pattern import FleetPattern, OfferedSchedules, own_namespace
 from fivespot.cli.init.rules.schedule_file import copies_of, copy_warnings, in_namespace_of_file
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
-from fivespot.cli.init.rules.spelling import as_name, with_plain_separators
+from fivespot.cli.init.rules.spelling import with_plain_separators
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Problem, Provider
 from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Remark, info, note, warning
+from fivespot.core.texts.object_names import as_name
 from fivespot.core.texts.phrases import count_with_noun, join_first_names, join_in_order
 
 _MAX_MACHINES: Final = 10

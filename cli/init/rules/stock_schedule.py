@@ -25,12 +25,12 @@ from fivespot.cli.init.rules.existing import (
 from fivespot.cli.init.rules.generated import is_of_columns
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.portable import unchanging_manifest
-from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.api.kinds import TIME_BASED
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.public.remarks import Remark, info
+from fivespot.core.texts.object_names import as_name
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times import zones
 

@@ -13,8 +13,8 @@ from fivespot.cli.init.rules.owners import Schedules
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.schedule_column import names_in_cell
 from fivespot.cli.init.rules.sheet import SheetRow
-from fivespot.cli.init.rules.spelling import as_name
 from fivespot.core.schedule.typed_hours import read_hours
+from fivespot.core.texts.object_names import as_name
 
 
 def unused_options(
