@@ -15,7 +15,11 @@ from fivespot.cli.init.rules.dropped_schedules import is_generated_all_of, requi
 from fivespot.cli.init.rules.existing import Manifest, Objects, Output, host_of, key_of, schedule_of
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.hours_text import hours_text
-from fivespot.cli.init.rules.lost_protection import require_more_than_a_freeze, require_triggers_kept
+from fivespot.cli.init.rules.lost_protection import (
+    require_classes_kept,
+    require_more_than_a_freeze,
+    require_triggers_kept,
+)
 from fivespot.cli.init.rules.nodes import with_node_labels
 from fivespot.cli.init.rules.pattern import FleetPattern, without
 from fivespot.cli.init.rules.programs import require_no_programs_on_windows
@@ -93,7 +97,7 @@ def _require_owners_protected(
     stored: Objects,
     hour_columns: Collection[str],
 ) -> None:
-    """Raise FivespotError if the manifests of one namespace look as if an option or a column is forgotten."""
+    """Raise FivespotError if the manifests of one namespace look as if an input is forgotten."""
     if options.only_adds:  # no stored machine changes
         new = [machine for machine in wanted.machines if key_of(machine) not in stored]
         require_more_than_a_freeze(attrs.evolve(wanted, machines=new), stored)
@@ -103,7 +107,9 @@ def _require_owners_protected(
     if HOURS not in hour_columns and not pattern.offered:  # one `--schedule` may replace another
         moves = {(old, new) for old, new in moves if is_generated_all_of(old, stored)}
     offered = [*map(key_of, pattern.schedules_of_files)] if pattern.offered else []
-    require_dates_kept(moves, stored, wanted.providers, datetime.now(UTC), offered)
+    now = datetime.now(UTC)
+    require_dates_kept(moves, stored, wanted.providers, now, offered)
+    require_classes_kept(wanted, stored, now)
     require_more_than_a_freeze(wanted, stored)
     require_triggers_kept(wanted, stored)
 

@@ -12,6 +12,7 @@ import click
 
 from fivespot.adapters.node.files import is_missing
 from fivespot.cli.init.rules.choice import names_in
+from fivespot.cli.init.rules.days_off import read_days_off
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.reclaim import duration_text, has_away_for, needs_agent, rejoin_field
 from fivespot.cli.init.rules.reservation import SIZE
@@ -24,7 +25,6 @@ from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec, short_repr_for_message
 from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD, TRIGGERS
-from fivespot.core.schedule import TIME_BASED, read_spec
 from fivespot.core.schedule.typed_hours import read_zone
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
@@ -172,16 +172,11 @@ def schedules[T](_context: click.Context, _option: click.Parameter, values: Sequ
 
 
 def days_off(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> list[str]:
-    """Click callback: return the dates and ranges of `--days-off` in order, if `holidays` takes them."""
-    entries = sorted({entry.strip() for text in texts for entry in text.split(",")})
+    """Click callback: return the dates and ranges of `--days-off` in order."""
     try:
-        read_spec(TIME_BASED, {"windows": [], "holidays": entries})
+        return read_days_off(texts)
     except InvalidSpec as error:
-        remedy = "write real dates such as 2027-03-26, and ranges such as 2027-12-24/2027-12-31, with commas"
-        if isinstance(error.value, str):
-            raise click.BadParameter(f"{short_repr_for_message(error.value)}: {remedy}") from error
-        raise click.BadParameter(error.remedy) from error
-    return entries
+        raise click.BadParameter(f"{short_repr_for_message(error.value)}: {error.remedy}") from error
 
 
 def k0s_version(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:

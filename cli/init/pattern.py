@@ -9,7 +9,7 @@ import click
 
 from fivespot.cli.init.options import InitOptions, require_one_way_of_lending
 from fivespot.cli.init.rules.columns import HOUR_COLUMNS
-from fivespot.cli.init.rules.existing import SEVERAL_SCHEDULES_REMEDY, Manifest, schedule_of
+from fivespot.cli.init.rules.existing import Manifest, schedule_of
 from fivespot.cli.init.rules.generated import is_of_columns
 from fivespot.cli.init.rules.pattern import (
     FleetPattern,
@@ -127,7 +127,8 @@ def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Coll
         if "spec.schedule" in fields or any(map(is_of_columns, pattern.providers)):
             raise FivespotError(
                 f"--like: the machines of {options.like} have their own hours, and the copies get none; "
-                f"add --schedule; {SEVERAL_SCHEDULES_REMEDY}"
+                "add --schedule; for several schedules, use a column working-hours, or --schedule FILE "
+                "--schedule-by COLUMN"
             )
         if not pattern.providers:
             text = f"{options.like} lacks {' '.join(schedule_of(pattern.machine))}, so the output does, too"

@@ -7,10 +7,11 @@ from fivespot.cli.init.options import InitOptions
 from fivespot.cli.init.rows import Columns
 from fivespot.cli.init.rules import manifests
 from fivespot.cli.init.rules.columns import HOURS
+from fivespot.cli.init.rules.days_off import days_off_notes, require_one_zone
 from fivespot.cli.init.rules.dropped_schedules import require_dates_kept
 from fivespot.cli.init.rules.existing import Manifest, Output, key_of, schedule_of
 from fivespot.cli.init.rules.generated import NamedHours
-from fivespot.cli.init.rules.hour_columns import hours_of_rows, require_one_zone_for_days_off
+from fivespot.cli.init.rules.hour_columns import hours_of_rows
 from fivespot.cli.init.rules.manifests import RowMachine
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.row_schedules import with_all_schedules
@@ -59,10 +60,11 @@ def with_schedules(
         return Output(providers=_in_each(namespaces, pattern.providers), machines=machines), []
     if problems:
         return Output(), problems
-    require_one_zone_for_days_off(hours.values())
+    require_one_zone(hours.values())
     output = with_all_schedules(
         row_machines, hours, references, given.providers, rejoins=options.rejoin != {}
     )
+    output += Output(notes=[*days_off_notes(options.days_off, now)])
     if options.schedule_files:
         return Output(notes=given.notes) + output, []
     if pattern.providers and output.machines and not options.overwrite:  # `--like` gives only settings

@@ -41,7 +41,13 @@ def defined(name: str) -> str:
 
 def other_remarks(done: Ended) -> list[str]:
     """Return the codes of the remarks, but for those about the first day, the last event and the end."""
-    about_days = ("LastEvent", "DaysAfterLastEvent", "CalendarBeginsLater", "CalendarEnds")
+    about_days = (
+        "LastEvent",
+        "DaysBeforeFirstEvent",
+        "DaysAfterLastEvent",
+        "CalendarBeginsLater",
+        "CalendarEnds",
+    )
     return [code for code in done.codes() if code not in about_days]
 
 

@@ -1,10 +1,12 @@
 """Without --overwrite, a forgotten option or column takes no protection from the people at a host."""
 
+from datetime import UTC, datetime, timedelta
+
 import pytest
 
 from tests.cli.floors import provider, reference
 from tests.cli.init_runs import apply, beside, floors_with_nodes, live, of_sheet, printed, refusal
-from tests.cli.running import one_line, written
+from tests.cli.running import one_line, run, written
 from tests.cli.terms import freeze, timetable
 from tests.support.desks import nights
 
@@ -87,3 +89,23 @@ def test_host_that_waits_for_its_owner_may_lose_no_hours(floors, tmp_path):
 def test_stored_freeze_is_refused_for_a_new_node(floors, tmp_path):
     apply(floors, beside(floors, "node\nd1\n", "--schedule", freeze(tmp_path, "2027-12-20"), "--on-unlock"))
     assert "too: d2." in refusal(floors.run("init --nodes d1,d2 --schedule no-freeze"))
+
+
+def test_next_term_alone_does_not_erase_this_one(floors, tmp_path):
+    today = datetime.now(UTC).date()
+
+    def with_classes(*days):
+        events = (f"DTSTART:{today + timedelta(it):%Y%m%d}T090000Z\nDURATION:PT2H\nUID:{it}" for it in days)
+        text = "".join(f"BEGIN:VEVENT\n{it}\nEND:VEVENT\n" for it in events)
+        (tmp_path / "a.ics").write_text(f"BEGIN:VCALENDAR\n{text}END:VCALENDAR\n")
+        years = f"--years={today - timedelta(7)}/{today + timedelta(70)}"
+        made = run("calendar", "--ics", tmp_path / "a.ics", "--name=g12", ZONE, years)
+        return made, beside(floors, "node\nd1\n", "--schedule", written(tmp_path, *printed(made)))
+
+    apply(floors, with_classes(-5, 2, 9)[1])
+    made, ended = with_classes(60, 67)
+    assert "DaysBeforeFirstEvent" in made.codes()
+    assert f"from {today + timedelta(2)} to {today + timedelta(9)}" in refusal(ended)
+    for spared in ((-5, 60, 67), (9, 60, 67)):
+        made, ended = with_classes(*spared)
+        assert ("DaysBeforeFirstEvent" in made.codes(), ended.status) == (False, 0)

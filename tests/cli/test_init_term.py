@@ -157,6 +157,27 @@ def test_days_off_take_only_what_holidays_take(tmp_path):
         assert (ended.status, len(lines(ended.err, "'--days-off'", "real dates"))) == (2, 1), text
 
 
+def test_mistyped_year_of_days_off_is_refused_or_shown(tmp_path):
+    def ended(text):
+        return of_sheet(tmp_path, "node,Working hours\nd1,9-17\n", UTC_ZONE, f"--days-off={text}")
+
+    assert "longer than a year" in ended("2027-03-26/2028-03-30").err
+    assert says(ended("2020-04-01,2099-01-01/2099-12-31"), "DaysOff", "2020-04-01 (past)", "(365 days)")
+
+
+def test_host_that_does_not_follow_its_room_is_named(tmp_path, by_cells):
+    sheet = "node,Room,Timetable\nd1,G12,g12\nd2,G14,g12\nd3,Attic,g12\n"
+    ended = of_sheet(tmp_path, sheet, *by_cells[1:])
+    assert ended.remark("RoomScheduleNotFollowed").text.endswith("g14, but do not follow its schedule: d2")
+
+
+def test_server_makes_no_local_time_ambiguous(tmp_path):
+    sheet = "node,Working hours\nd1,9-17\nd2,no owner\n"
+    fleet = written(tmp_path, *printed(of_sheet(tmp_path, sheet, "--timezone=Asia/Tokyo")))
+    assert "2027-06-01T01:00:00Z" in run("explain", "d1", fleet, "--at=2027-06-01T10:00").out
+    assert run("simulate", fleet, "--at=2027-06-01T10:00").status == 0
+
+
 def test_other_days_off_give_another_schedule(tmp_path):
     def name(*flags):
         return followed(of_sheet(tmp_path, "node,Working hours\nd1,9-17\n", UTC_ZONE, *flags))["d1"]
@@ -169,7 +190,7 @@ def test_changed_cells_and_days_off_need_no_overwrite(floors, by_cells):
     apply(floors, beside(floors, "node\nd1\nd2\nd3\n", UTC_ZONE, "--on-unlock"))
     for rows, days_off in (
         ("d1,,g12; no-exam\nd2,9-17,\nd3,no owner,no-exam\n", [f"--days-off={LATER}"]),
-        ("d1,,g14\nd2,9-17,no-exam\nd3,no owner,\n", [f"--days-off={LATER}/2099-01-01"]),
+        ("d1,,g14\nd2,9-17,no-exam\nd3,no owner,\n", [f"--days-off={LATER}/{LATER[:4]}-03-31"]),
         ("d1,9-17,\nd2,9-17,\nd3,no owner,g12\n", []),
         ("d1,9-17,g12\nd2,,g12\nd3,,g14; no-exam\n", []),
     ):

@@ -4,7 +4,8 @@
 * A sheet: `sheet` finds the rows, `row_selection` chooses among them, and `doubtful_columns` refuses to
   overlook a column. `columns`, `labels`, `programs` and `spelling` read the cells for `manifests`.
 * A row's schedule: `row_schedules` combines those of `hour_columns`, `schedule_column` and the pattern, as
-  `generated` objects. `owners` tells desks from servers. `unused_options` finds what fits no row.
+  `generated` objects with `days_off`. `owners` tells desks from servers, and `unused_options` finds what fits
+  no row.
 * Nodes: `choice`, then `nodes`.
 * Beside the `existing` objects: `stock_schedule`, `defaults`, `switch_off`, `dropped_schedules`,
   `lost_protection` and `addition`.

@@ -27,9 +27,6 @@ type Objects = Mapping[Key, Manifest]
 """The objects of one namespace."""
 MAX_NAMES_PER_NOTE: Final = 20
 """The number of objects that one note names."""
-SEVERAL_SCHEDULES_REMEDY: Final = (
-    "for several schedules, use a column working-hours, or --schedule FILE --schedule-by COLUMN"
-)
 
 
 @attrs.define

@@ -43,7 +43,7 @@ def hours_outside(week: WorkingWeek, zone: str, days_off: Sequence[str]) -> Name
     name = f"{words}-{as_name(zone)}-{hashlib.sha256(json.dumps(spec).encode()).hexdigest()[:8]}"
     needed = generated(f"during-{name}", spec)
     free = generated(f"outside-{name}", {"not": [reference_to(needed)]}, COMPOSITE.name)
-    return NamedHours(free, f"{meaning}, except on days off", (needed,))
+    return NamedHours(free, meaning, (needed,))
 
 
 def hours_without_owner() -> NamedHours:

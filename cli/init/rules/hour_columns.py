@@ -5,7 +5,7 @@
 
 import functools
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
 from fivespot.cli.init.rules.columns import DAYS, HOUR_COLUMNS, HOURS, ZONE
@@ -13,12 +13,10 @@ from fivespot.cli.init.rules.generated import NamedHours, generated, hours_outsi
 from fivespot.cli.init.rules.schedule_column import names_in_cell, problem_of_rows
 from fivespot.cli.init.rules.sheet import Sheet, SheetRow
 from fivespot.cli.init.rules.stock_schedule import stock_name, stock_spec
-from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
 from fivespot.core.schedule.line import DAY_SECONDS
 from fivespot.core.schedule.typed_hours import HOURS_FORMS, read_days, read_hours, read_zone
 from fivespot.core.schedule.working_week import working_week
-from fivespot.core.texts.phrases import join_first_names
 
 _USUAL_DAYS: Final = frozenset(range(5))
 _DAYS_WITHOUT_HOURS: Final = "the row has no hours for these days; write them, or empty this cell"
@@ -64,16 +62,6 @@ def hours_of_rows(
             hours[row.line] = found
     problems += (problem_of_rows(same, column, why, sheet) for (column, _, why), same in refused_rows.items())
     return hours, problems
-
-
-def require_one_zone_for_days_off(hours: Iterable[NamedHours]) -> None:
-    """Raise FivespotError if days off would apply in several zones: one site's holiday is another's work."""
-    zones = {member["spec"]["timezone"] for each in hours for member in each.members}
-    if len(zones) > 1:
-        raise FivespotError(
-            f"--days-off would apply in {join_first_names(zones, 10)}, whose holidays may differ; "
-            "run init for each site with its own days, and choose its rows with --only COLUMN=VALUE"
-        )
 
 
 def _hours_of_cells(

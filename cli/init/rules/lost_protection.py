@@ -1,8 +1,9 @@
-"""Refuse a fleet in which a forgotten option or column would leave people without protection.
+"""Refuse a fleet in which a forgotten option, column or export would leave people without protection.
 
-`--overwrite` passes both rules. `wanted` has the manifests of one namespace, and `stored` its objects.
+`--overwrite` passes each rule. `wanted` has the manifests of one namespace, and `stored` its objects.
 """
 
+from datetime import datetime
 from typing import Final
 
 from fivespot.cli.init.rules.existing import (
@@ -17,8 +18,11 @@ from fivespot.cli.init.rules.existing import (
 from fivespot.cli.init.rules.owners import Schedules, owner_test
 from fivespot.cli.init.rules.reclaim import away_for
 from fivespot.cli.shared.fleets.rules.protection import longer_loans
+from fivespot.core.api.kinds import TIME_BASED
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.errors import FivespotError
+from fivespot.core.kubernetes.bodies import value_at
+from fivespot.core.names import CALENDAR_DURING
 from fivespot.core.protocol.features import TRIGGERS, UNLOCK
 from fivespot.core.texts.phrases import join_first_names
 
@@ -58,6 +62,38 @@ def _removed_fields(stored: Manifest, machine: Manifest) -> set[str]:
         return set()
     remaining = {trigger.path for trigger in new.triggers} | ({_PROGRAMS} if new.kill_if_commands else set())
     return {loss.field for loss in longer_loans(old, new)} - remaining
+
+
+def require_classes_kept(wanted: Output, stored: Objects, now: datetime) -> None:
+    """Raise FivespotError if a calendar begins with next term's events, but claims the days of this term's.
+
+    One day may be a cancelled class.
+    """
+    before = Schedules(stored)
+    for new in filter(_is_closed_for_events, wanted.providers):
+        old = stored.get(key_of(new))
+        if old is None or not _is_closed_for_events(old) or not before.has_timetable([key_of(old)]):
+            continue
+        known_from = max(now.date().isoformat(), new["spec"].get("validFrom") or "")
+        first = min(_event_days(new), default="")
+        lost = sorted(day for day in _event_days(old) if known_from <= day < first)
+        if lost[1:]:
+            raise FivespotError(
+                f"{key_of(new)[1]} has no event before {first}, but the cluster's has some from {lost[0]} to "
+                f"{lost[-1]}, so its hosts would be lent during these. Give `5spot calendar` the running "
+                "term's export, too, with another --ics. If they are cancelled, add --overwrite for this run"
+            )
+
+
+def _is_closed_for_events(schedule: Manifest) -> bool:
+    during = value_at(schedule, "metadata", "annotations", CALENDAR_DURING)
+    return schedule["kind"] == TIME_BASED.name and during == "closed"
+
+
+def _event_days(calendar: Manifest) -> set[str]:
+    """Return the single days with events, and the ends of longer runs."""
+    overrides = calendar["spec"].get("overrides") or ()
+    return {day for override in overrides for dates in override["dates"] for day in dates.split("/")}
 
 
 def require_more_than_a_freeze(wanted: Output, stored: Objects) -> None:

@@ -14,7 +14,16 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.init.rules.existing import Key, Manifest, Output, key_of, reference_to, references_of
+from fivespot.cli.init.rules.columns import ROOM
+from fivespot.cli.init.rules.existing import (
+    Key,
+    Manifest,
+    Output,
+    key_of,
+    reference_to,
+    references_of,
+    with_dependencies,
+)
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.manifests import RowMachine, collision_problems, in_namespace
 from fivespot.cli.init.rules.notes import line_ranges
@@ -80,12 +89,34 @@ def schedules_of_rows(
         if followed:
             copies, warnings = copies_of(followed, offered, now)
             notes = [*warnings, *copy_warnings(followed, namespace), *_member_notes(copies, followed)]
+            notes += _room_warnings(members, references, candidates.keys(), copies)
             output += Output(providers=in_namespace(copies, namespace), notes=notes)
     cells = [(row, sheet.heading(column), text) for row, _ in row_machines for text in typed[row.line]]
     problems = [problem_of_rows(rows, column, why, sheet) for (_, why), rows in refused.items()]
     problems += collision_problems(cells, as_name, sheet.file, folded=with_plain_separators)
     notes = [*_cell_notes({text for _, _, text in cells}, schedules, output.providers)]
     return references, output + Output(notes=notes), problems
+
+
+def _room_warnings(
+    members: Sequence[RowMachine],
+    references: Mapping[int, Sequence[Manifest]],
+    offered_names: Collection[str],
+    copies: Sequence[Manifest],
+) -> Iterator[Remark]:
+    """Warn of hosts whose room has a schedule that they do not follow, as after a move in only one column."""
+    bodies = {key_of(it): it for it in copies}
+    rooms = grouped(members, lambda each: as_name(each.row.cells.get(ROOM, "")))
+    for room in sorted(rooms.keys() & offered_names):
+        names = []
+        for each in rooms[room]:
+            keys = [(it["kind"], it["name"]) for it in references.get(each.row.line, ())]
+            if all(name != room for _, name in with_dependencies(keys, bodies)):
+                names.append(each.name)
+        if names:
+            text = f"these hosts are in the room {room}, but do not follow its schedule: "
+            text += join_in_order(names, _MAX_MACHINES)
+            yield warning("RoomScheduleNotFollowed", room, text, "if they should, name it in their cells")
 
 
 def _cell_notes(

@@ -10,7 +10,6 @@ import attrs
 
 from fivespot.cli.init.rules.existing import (
     MAX_NAMES_PER_NOTE,
-    SEVERAL_SCHEDULES_REMEDY,
     Manifest,
     full_spec,
     reference_to,
@@ -129,8 +128,8 @@ def _top_schedule(providers: Sequence[Provider], file: str) -> Provider:
         names = join_first_names([each.label for each in tops], MAX_NAMES_PER_NOTE)
         raise FivespotError(
             f"--schedule: {file} has several schedules: {names}; "
-            "keep one with its members, or add a CompositeSpotSchedule that combines them; "
-            f"{SEVERAL_SCHEDULES_REMEDY}"
+            "to let each row name its own, add --schedule-by COLUMN. If all hosts follow all of them, "
+            "give each as a file with its own --schedule"
         )
     return tops[0]
 

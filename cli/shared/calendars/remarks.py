@@ -1,6 +1,7 @@
 """The warnings and notes about the events of iCalendar files that are left out, cut or changed."""
 
 from collections.abc import Iterable, Iterator
+from datetime import datetime
 from typing import Final
 
 import attrs
@@ -8,6 +9,7 @@ import attrs
 from fivespot.cli.shared.calendars.rules.coverage import (
     cut_event_warnings,
     empty_year_warnings,
+    first_event_warnings,
     last_event_remarks,
 )
 from fivespot.cli.shared.calendars.rules.events import EventCalendar
@@ -28,6 +30,7 @@ def event_remarks(
     selection: Selection,
     calendar: EventCalendar,
     margins: Margins,
+    now: datetime,
     *,
     has_timezone: bool,
     has_name: bool,
@@ -47,9 +50,12 @@ def event_remarks(
     )
     if not calendar.events:
         return
-    if not has_name:
+    span = span_of(selection)
+    if has_name:
+        yield from first_event_warnings(calendar, span, now.astimezone(calendar.zone).date())
+    else:
         yield from cut_event_warnings(calendar)
-    yield from last_event_remarks(calendar, span_of(selection), is_schedule=has_name)
+    yield from last_event_remarks(calendar, span, is_schedule=has_name)
 
 
 def event_warnings(selection: Selection, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:

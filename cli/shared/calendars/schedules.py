@@ -221,7 +221,9 @@ def _schedule_of_events(
     )
     calendar = event_calendar(selection, days, request.during)
     has_timezone = request.timezone is not None
-    remarks = list(event_remarks(selection, calendar, margins, has_timezone=has_timezone, has_name=is_whole))
+    remarks = list(
+        event_remarks(selection, calendar, margins, now, has_timezone=has_timezone, has_name=is_whole)
+    )
     annotations = {**_source_annotations(selection, calendar, margins), CALENDAR_DURING: request.during}
     if selection.location is not None:
         annotations[CALENDAR_LOCATION] = selection.location

@@ -7,6 +7,7 @@ keep the `status` that they have in the documents, up to the change that it anno
 import heapq
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
+from typing import NamedTuple
 
 import attrs
 
@@ -26,6 +27,7 @@ from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.provider.publish import compute_publication, stored_status
 from fivespot.core.provider.timed import Timed
 from fivespot.core.schedule import Schedule
+from fivespot.core.times.instant import FIRST_SECOND
 from fivespot.core.times.zones import names as zone_names
 
 ProviderKey = tuple[str, str, str]
@@ -146,6 +148,11 @@ class SimulatedProvider:
             self.answer_changes.append((now, active))
 
 
+class _Zone(NamedTuple):
+    name: str
+    is_constant: bool
+
+
 class Providers(Mapping[ProviderKey, SimulatedProvider]):
     """All providers of a fleet, and the composites that refer to each of them."""
 
@@ -160,7 +167,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         self._members = {namespace: self._member_lookups(namespace) for _, namespace, _ in self._by_key}
         self._composites_above: dict[ProviderKey, list[ProviderKey]] = {}
         self._update_order = {key: rank for rank, key in enumerate(self.members_first())}
-        self._zones: dict[ProviderKey, frozenset[str]] = {}
+        self._zones: dict[ProviderKey, frozenset[_Zone]] = {}
         for key in self._update_order:
             self._zones[key] = self._own_zones(key)
             for member in self._members_of(key):
@@ -168,11 +175,12 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
                 # A composite also has the time zones of its members.
                 self._zones[key] |= self._zones.get(member, frozenset())
 
-    def _own_zones(self, key: ProviderKey) -> frozenset[str]:
+    def _own_zones(self, key: ProviderKey) -> frozenset[_Zone]:
         schedule = self._by_key[key].schedule
         status = self._by_key[key].view.status
         own_zone = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
-        return zone_names() & {own_zone}
+        is_constant = schedule is not None and schedule.next_transition_s(FIRST_SECOND) is None
+        return frozenset(_Zone(name, is_constant) for name in zone_names() & {own_zone})
 
     def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
         return self._by_key[key]
@@ -250,8 +258,12 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return zones.pop() if len(zones) == 1 else "UTC"
 
     def timezones(self, keys: Iterable[ProviderKey]) -> set[str]:
-        """Return the known time zones of these providers and their members."""
-        return {zone for key in keys for zone in self._zones[key]}
+        """Return the known time zones of these providers and their members.
+
+        That of a schedule which never changes, such as `no-owner`, counts only if there is no other.
+        """
+        zones = {zone for key in keys for zone in self._zones[key]}
+        return {zone.name for zone in zones if not zone.is_constant} or {zone.name for zone in zones}
 
     def members_first(self) -> list[ProviderKey]:
         """Return the providers so that each composite follows its members, whose answers it needs.

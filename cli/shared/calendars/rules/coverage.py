@@ -6,7 +6,7 @@ from typing import Final
 from zoneinfo import ZoneInfo
 
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent, EventCalendar
-from fivespot.cli.shared.calendars.rules.known_days import Span
+from fivespot.cli.shared.calendars.rules.known_days import TWO_WEEKS, Span
 from fivespot.cli.shared.calendars.rules.origin import Days
 from fivespot.core.library.intervals import interval_of_days
 from fivespot.core.public.remarks import Remark, note, warning
@@ -44,6 +44,19 @@ def last_event_remarks(calendar: EventCalendar, span: Span, *, is_schedule: bool
         yield note("LastEvent", "", text, "to choose its days, use --years")
     elif last <= calendar.last:
         yield note("LastEvent", "", f"on these days, the last event ends on {last}")
+
+
+def first_event_warnings(calendar: EventCalendar, span: Span, today: date) -> Iterator[Remark]:
+    """Yield a warning if a whole schedule claims weeks before the first class of all locations (`span`)."""
+    first = max(calendar.first, today)
+    if span.has_short_event and span.first - first > TWO_WEEKS:
+        yield warning(
+            "DaysBeforeFirstEvent",
+            "",
+            f"the first event is on {span.first}, but the schedule claims to know the days from {first}, and "
+            f"is {_state_without_events(calendar)} on them",
+            "if a term is running, add its export with another --ics",
+        )
 
 
 def empty_year_warnings(calendar: EventCalendar) -> Iterator[Remark]:

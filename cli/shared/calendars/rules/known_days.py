@@ -21,7 +21,7 @@ from fivespot.cli.shared.calendars.rules.selection import EventFile, Selection
 
 _LONG_GAP: Final = timedelta(days=60)
 """Longer than the holidays within a term."""
-_TWO_WEEKS: Final = timedelta(weeks=2)
+TWO_WEEKS: Final = timedelta(weeks=2)
 _DAY: Final = timedelta(days=1)
 
 
@@ -50,7 +50,7 @@ def require_plain_days(selection: Selection, now: datetime) -> None:
     today = now.astimezone(selection.zone).date()
     spans = [(file, _whole(runs)) for file in selection.files if (runs := _runs(selection, [file]))]
     for (file, span), (other_file, other) in combinations(spans, 2):
-        if span.first <= other.last and other.first <= span.last and abs(span.last - other.last) > _TWO_WEEKS:
+        if span.first <= other.last and other.first <= span.last and abs(span.last - other.last) > TWO_WEEKS:
             raise OptionMissing(
                 f"--years is missing: {file.label} ends on {span.last}, but {other_file.label}, which "
                 f"overlaps it, on {other.last}, so the days between would look free; make a schedule of each "
@@ -63,7 +63,7 @@ def require_plain_days(selection: Selection, now: datetime) -> None:
     runs = _runs(selection, selection.files)
     coming = [run for run in runs if run.last >= today]
     run = coming[0]
-    begins_soon = run.first - today <= _TWO_WEEKS
+    begins_soon = run.first - today <= TWO_WEEKS
     gap = _next_gap(runs, today)
     if gap is not None:
         advice = f"For only the term from {run.first} to {run.last}, add --years {run.first}/{run.last}. "
