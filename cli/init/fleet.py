@@ -12,7 +12,7 @@ from fivespot.cli.init.rules.apply_notes import apply_notes
 from fivespot.cli.init.rules.columns import HOURS
 from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
 from fivespot.cli.init.rules.dropped_schedules import is_generated_all_of, require_dates_kept
-from fivespot.cli.init.rules.existing import Manifest, Objects, Output, host_of, key_of, schedule_of
+from fivespot.cli.init.rules.existing import Manifest, Objects, Output, host_of, key_in, key_of, schedule_of
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.lost_protection import (
@@ -142,7 +142,7 @@ def print_fleet(
         *taint_notes(lent.machines),
     ]
     of_user = {key_of(it) for it in lent.providers if not is_generated(it)}
-    obeyed = {(it["kind"], it["name"]) for it in pattern.conditions} or {schedule_of(pattern.machine)}
+    obeyed = {*map(key_in, pattern.conditions)} or {schedule_of(pattern.machine)}
     for schedule in pattern.providers:
         if key_of(schedule) in obeyed & of_user:
             text = f"the machines obey {schedule['metadata']['name']}: {hours_text(schedule)}"

@@ -6,7 +6,7 @@ from fivespot.cli.init.options import InitOptions, require_agent
 from fivespot.cli.init.pattern import pattern_for_hosts
 from fivespot.cli.init.rules.addition import only_new_objects
 from fivespot.cli.init.rules.choice import select_node_names
-from fivespot.cli.init.rules.dropped_schedules import schedules_to_keep
+from fivespot.cli.init.rules.dropped_schedules import as_stored, schedules_to_keep
 from fivespot.cli.init.rules.existing import Manifest, Output, key_of
 from fivespot.cli.init.rules.labels import without_host_metadata
 from fivespot.cli.init.rules.manifests import in_namespace
@@ -33,13 +33,14 @@ def print_machines(options: InitOptions, pattern: FleetPattern) -> None:
     wanted = Output(providers=providers, machines=machines)
     reading = read_cluster(options, pattern, wanted, nodes=nodes)
     output = fit_to_cluster(options, pattern, wanted, reading, node_labels=options.labels)
-    kept: list[Manifest] = []
+    differing: list[Manifest] = []
     if not options.overwrite:
-        output, kept = only_new_objects(output, reading.views, reading.stored)
+        output, differing = only_new_objects(output, reading.views, reading.stored)
     if not output.machines:
         warnings = [remark for remark in output.notes if remark.level is Level.WARNING]
         fail_with_remarks("nothing to add, so nothing was printed", warnings)
-    printed = [*output.providers, *output.machines, *kept]
+    kept = as_stored(differing, reading.stored, output.providers)
+    printed = [*output.providers, *kept.providers, *output.machines]
     offered = {*map(key_of, pattern.schedules_of_files)}
-    schedules = schedules_to_keep(printed, reading.stored.beside(output.machines[0]), offered)
-    print_fleet(options, pattern, output, Output(providers=schedules, machines=kept), reading)
+    kept += Output(providers=schedules_to_keep(printed, reading.stored.beside(output.machines[0]), offered))
+    print_fleet(options, pattern, output, kept, reading)

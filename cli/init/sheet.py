@@ -1,6 +1,7 @@
 """`5spot init SHEET`: the machines for the rows of a spreadsheet.
 
 One run reports the problems of all columns, cells and Nodes, so each step goes on with the valid rows.
+If the sheet is valid, no refusal holds back a no: the other machines are then printed as they are stored.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,7 +18,7 @@ from fivespot.cli.init.rows import Columns, read_rows, way_problems
 from fivespot.cli.init.rules import manifests, notes, row_selection, switch_off
 from fivespot.cli.init.rules.columns import HOURS, ZONE
 from fivespot.cli.init.rules.doubtful_columns import column_problems
-from fivespot.cli.init.rules.dropped_schedules import dropped_schedule_notes, schedules_to_keep
+from fivespot.cli.init.rules.dropped_schedules import as_stored, dropped_schedule_notes, schedules_to_keep
 from fivespot.cli.init.rules.existing import Output, key_of
 from fivespot.cli.init.rules.labels import host_name_warnings, without_host_metadata
 from fivespot.cli.init.rules.manifests import RowMachine
@@ -27,9 +28,8 @@ from fivespot.cli.init.rules.programs import lost_program_warnings
 from fivespot.cli.init.rules.row_selection import Selection
 from fivespot.cli.init.rules.sheet import Sheet, column_name
 from fivespot.cli.init.rules.stock_schedule import has_stock_hours
-from fivespot.cli.init.rules.switch_off import LeftOutRow
 from fivespot.cli.init.schedule import local_zone
-from fivespot.cli.init.sheet_schedules import check_options, with_schedules
+from fivespot.cli.init.sheet_schedules import require_options_used, with_schedules
 from fivespot.cli.shared.fleets.from_files import require_no_problems
 from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
@@ -62,18 +62,31 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
         raise
     _end_if_problems([*problems, *_cluster_problems(sheet, columns, row_machines, reading)])
     node_labels = [key for key in options.labels if column_name(key) not in columns.labels]
-    lent = fit_to_cluster(
-        options, pattern, wanted, reading, node_labels=node_labels, hour_columns=columns.hours
-    )
-    others = _switched_off(options, pattern, lent, left_out, selection, reading)
+    chosen = [*map(reading.placed, wanted.machines)]
+    rows = [row._replace(machine=reading.placed(row.machine)) for row in left_out]
+    flags = options.cluster.kubectl_flags
+    others = switch_off.switched_off(rows, chosen, reading.stored, selection.conditions, flags)
+    try:
+        lent = fit_to_cluster(
+            options, pattern, wanted, reading, node_labels=node_labels, hour_columns=columns.hours
+        )
+        if lent.machines or others.machines:
+            require_options_used(options, pattern, sheet, columns, reading.stored)
+    except FivespotError as error:
+        if not switch_off.gives_host_back(others.machines, reading.stored):
+            raise
+        text = f"the output only switches hosts off, and changes no other machine, because: {error}"
+        lent = Output(notes=[warning("OnlySwitchedOff", "", text)])
+        others += as_stored(chosen, reading.stored)
+    others += _stored_schedules(options, pattern, lent + others, reading)
+    if reading.why_unread and left_out:
+        text = "without the cluster, left-out hosts may stay lent"
+        others += Output(notes=[warning("NothingSwitchedOff", "", text)])
     if not lent.machines and not others.machines:
         echo_remarks(others.notes)
         raise row_selection.empty_selection_error(sheet, selection)
-    stored = map(reading.stored.same_as, others.machines)
-    gives_back = any(it and it["spec"].get("enabled") is not False for it in stored)
     lent += Output(
         notes=[
-            *check_options(options, pattern, sheet, columns, gives_back=gives_back),
             *row_selection.selection_notes(sheet, selection),
             *notes.column_notes(sheet, columns.unused, columns.labels),
             *notes.line_notes(sheet),
@@ -121,25 +134,16 @@ def _cluster_problems(
         yield from manifests.node_problems(rows, reading.views, reading.nodes, reading.stored.hosts, sheet)
 
 
-def _switched_off(
-    options: InitOptions,
-    pattern: FleetPattern,
-    lent: Output,
-    left_out: Sequence[LeftOutRow],
-    selection: Selection,
-    reading: ClusterReading,
+def _stored_schedules(
+    options: InitOptions, pattern: FleetPattern, printed: Output, reading: ClusterReading
 ) -> Output:
-    """Return the machines that are switched off with their schedules, and remarks on stored objects."""
+    """Return the schedules that only switched-off machines follow, and remarks on those that are dropped."""
     flags = options.cluster.kubectl_flags
-    rows = [row._replace(machine=reading.placed(row.machine)) for row in left_out]
-    output = switch_off.switched_off(rows, lent.machines, reading.stored, selection.conditions, flags)
     offered = {*map(key_of, pattern.schedules_of_files)}
-    for part in (lent + output).by_namespace():
+    output = Output()
+    for part in printed.by_namespace():
         stored = reading.stored.beside(part.machines[0])
         kept = schedules_to_keep([*part.providers, *part.machines], stored, offered)
         remarks = dropped_schedule_notes([*part.providers, *kept, *part.machines], stored, offered, flags)
         output += Output(providers=kept, notes=[*remarks])
-    if reading.why_unread and left_out:
-        text = "without the cluster, left-out hosts may stay lent"
-        output += Output(notes=[warning("NothingSwitchedOff", "", text)])
     return output

@@ -9,7 +9,15 @@ from fivespot.cli.init.rules import manifests
 from fivespot.cli.init.rules.columns import HOURS
 from fivespot.cli.init.rules.days_off import days_off_notes, require_one_zone
 from fivespot.cli.init.rules.dropped_schedules import require_dates_kept
-from fivespot.cli.init.rules.existing import Manifest, Output, key_of, schedule_of
+from fivespot.cli.init.rules.existing import (
+    Manifest,
+    Output,
+    Stored,
+    key_in,
+    key_of,
+    schedule_of,
+    with_dependencies,
+)
 from fivespot.cli.init.rules.generated import NamedHours
 from fivespot.cli.init.rules.hour_columns import hours_of_rows
 from fivespot.cli.init.rules.manifests import RowMachine
@@ -21,7 +29,6 @@ from fivespot.cli.init.rules.sheet import Sheet
 from fivespot.cli.init.rules.unused_options import unused_options
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
-from fivespot.core.public.remarks import Remark, warning
 
 
 def with_schedules(
@@ -54,7 +61,9 @@ def with_schedules(
         problems += cell_problems
     elif columns.hours:
         references = {each.row.line: pattern.conditions for each in row_machines}
-        given = Output(providers=_in_each(namespaces, pattern.copies_of_conditions))
+        bodies = {key_of(it): it for it in pattern.providers}
+        keys = with_dependencies(map(key_in, pattern.conditions), bodies)
+        given = Output(providers=_in_each(namespaces, [bodies[key] for key in keys if key in bodies]))
     else:
         machines = [each.machine for each in row_machines]
         return Output(providers=_in_each(namespaces, pattern.providers), machines=machines), []
@@ -77,19 +86,18 @@ def _in_each(namespaces: Iterable[str | None], providers: Sequence[Manifest]) ->
     return [copy for name in namespaces for copy in manifests.in_namespace(providers, name)]
 
 
-def check_options(
-    options: InitOptions, pattern: FleetPattern, sheet: Sheet, columns: Columns, *, gives_back: bool
-) -> list[Remark]:
-    """Refuse options that fit no row; but only warn of them if this run `gives_back` a host."""
+def require_options_used(
+    options: InitOptions, pattern: FleetPattern, sheet: Sheet, columns: Columns, stored: Stored
+) -> None:
+    """Raise FivespotError if an option fits no row."""
     unused = unused_options(
         [*sheet.rows, *sheet.commented],
         pattern,
+        stored,
         for_owners=options.for_owners,
         has_days_off=bool(options.days_off),
         has_hours=HOURS in columns.hours,
         by=columns.schedule,
     )
-    remarks = [warning("OptionFitsNoRow", "", text) for text in unused]
-    if remarks and not gives_back:
-        raise FivespotError("\n".join(it.text for it in remarks))
-    return remarks
+    if text := "\n".join(unused):
+        raise FivespotError(text)

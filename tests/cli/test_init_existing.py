@@ -189,8 +189,9 @@ def test_machine_that_differs_is_printed_as_it_is_stored(floors: Floors) -> None
     for name in ("desk-7", "desk-8", "desk-9"):
         add_node(floors, name)
     sheet = "node,Lend?,Working hours\ndesk-7,yes,9-17\ndesk-8,yes,9-17\n"
+    flags = ("--only=Lend?=yes", "--program=java", "--timezone=UTC", "--schedule")
     for text in (sheet, sheet.replace("8,yes", "8,no")):
-        apply(floors, beside(floors, text, "--only=Lend?=yes", "--program=java", "--timezone=UTC"))
+        apply(floors, first := beside(floors, text, *flags, written(floors.kubeconfig.parent, nights())))
     live(floors, "desk-7")["spec"] |= {"killIfCommands": ["java", "maya"], "killSwitch": True}
 
     def stored():
@@ -199,5 +200,5 @@ def test_machine_that_differs_is_printed_as_it_is_stored(floors: Floors) -> None
 
     before = stored()
     apply(floors, ended := floors.run("init --nodes desk-7,desk-8,desk-9"))
-    assert sorted(names(ended)) == ["desk-7", "desk-8", "desk-9", HOURS, "outside-mon-fri-0900-1700-utc"]
+    assert sorted(names(ended)) == sorted([*names(first), "desk-9", HOURS])
     assert (stored(), "killSwitch" in ended.out) == (before, False)

@@ -51,6 +51,14 @@ def test_row_that_becomes_a_server_passes_but_not_a_room(floors, tmp_path):
     assert "onUnlock from d1, d2" in refusal(beside(floors, servers, ZONE, "--schedule", room))
 
 
+def test_room_keeps_its_trigger_if_its_timetable_becomes_a_freeze(floors, tmp_path):
+    sheet = "node,Working hours\nd1,no owner\nd2,9-17\n"
+    flags = (ZONE, "--on-unlock", "--schedule")
+    apply(floors, beside(floors, sheet, *flags, timetable(tmp_path, "g12", "2027-03-01")))
+    err = refusal(beside(floors, sheet, *flags, freeze(tmp_path, "2027-03-01", name="g12")))
+    assert one_line(err, "onUnlock from d1 (", "closes parts of days")
+
+
 def test_freeze_alone_is_refused_in_both_ways(tmp_path):
     alone = ("--schedule", freeze(tmp_path, "2027-12-20/2027-12-31"))
     for sheet, flags in {

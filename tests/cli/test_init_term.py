@@ -4,6 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from fivespot.cli.init.rules.existing import full_spec
 from tests.cli.floors import provider, reference
 from tests.cli.init_runs import (
     apply,
@@ -142,7 +143,31 @@ def test_no_without_its_cells_gets_through(floors):
     flags = (UTC_ZONE, "--on-unlock", f"--days-off={LATER}")
     apply(floors, beside(floors, sheet, *flags))
     ended = beside(floors, sheet.replace("d2,9-17", "#d2 has left"), *flags)
-    assert (switched_off(ended), says(ended, "OptionFitsNoRow", "--on-unlock")) == (["default/d2"], True)
+    assert (switched_off(ended), says(ended, "OnlySwitchedOff", "--on-unlock")) == (["default/d2"], True)
+
+
+def test_no_gets_through_a_refusal_and_nothing_else_does(floors, by_cells):
+    first = beside(floors, SHEET, *by_cells, "--on-unlock")
+    apply(floors, first)
+    edited = SHEET.replace("d2,", "#d2,").replace("g12;", "g14;")
+    apply(floors, ended := beside(floors, edited, *by_cells))
+    assert (switched_off(ended), says(ended, "OnlySwitchedOff", "onUnlock from d1")) == (["default/d2"], True)
+    before = {it["metadata"]["name"]: full_spec(it) for it in printed(first)}
+    before["d2"]["enabled"] = False
+    assert {it["metadata"]["name"]: full_spec(it) for it in printed(ended)} == before
+    assert "onUnlock from d1" in refusal(beside(floors, edited, *by_cells))
+
+
+def test_last_host_leaves_the_room_of_a_file(floors, by_cells):
+    files = [f"--schedule={by_cells[2]}/{room}.yaml" for room in ("g12", "g14")]
+    for room in ("g14", "g12"):
+        apply(floors, beside(floors, f"node,Timetable\nd1,g12\nd2,{room}\n", *files, by_cells[3]))
+    assert printed(beside(floors, "node,Timetable\nd1,g12\nd2,g12\n", files[0], by_cells[3]))
+
+
+def test_night_shift_before_a_day_off_needs_no_advice(tmp_path):
+    ended = of_sheet(tmp_path, "node,Working hours\nd1,22:00-06:00\n", UTC_ZONE, "--days-off=2099-03-04")
+    assert "ClosedDateOpen" not in run("lint", written(tmp_path, *printed(ended)), "-o", "json").out
 
 
 def test_days_off_are_those_of_one_zone(tmp_path):

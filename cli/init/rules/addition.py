@@ -19,7 +19,6 @@ from fivespot.cli.init.rules.existing import (
     label_of,
     references_of,
 )
-from fivespot.cli.init.rules.portable import applied_manifest
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import name_of, value_at
@@ -35,7 +34,7 @@ def only_new_objects(
 ) -> tuple[Output, list[Manifest]]:
     """Return the manifests of one namespace without the machines that would change or rival a stored one.
 
-    Also return the manifests of the stored machines that differ.
+    Also return the machines whose Nodes have a stored one with other settings.
 
     Raises:
         FivespotError: a schedule would change, or a stored object would begin to follow a new one.
@@ -47,14 +46,14 @@ def only_new_objects(
             raise FivespotError(f"{why}. Or {remedy}")
     by_host = grouped(stored.machines, host_of)
     machines = []
-    kept: list[Manifest] = []
+    differing = []
     reasons = {}
     for machine in wanted.machines:
         node = nodes[host_of(machine)]
         if (same := stored.same_as(machine)) is not None:
             why = _why_not_applicable(machine, same)
-            if why and host_of(same) == node.name and not same["metadata"].get("deletionTimestamp"):
-                kept.append(applied_manifest(same))
+            if why and host_of(same) == node.name:
+                differing.append(machine)
         else:
             why = _why_taken(machine, node, by_host.get(node.name, []), all_known=stored.knows_all_namespaces)
         if why:
@@ -70,7 +69,7 @@ def only_new_objects(
         notes[MAX_NAMES_PER_NOTE:] = [warning("ObjectLeftOut", "", text)]
     if machines:
         _refuse_dangling_references([*wanted.providers, *machines], stored.beside(machines[0]))
-    return Output(providers=wanted.providers, machines=machines, notes=[*wanted.notes, *notes]), kept
+    return Output(providers=wanted.providers, machines=machines, notes=[*wanted.notes, *notes]), differing
 
 
 def _refuse_dangling_references(manifests: Sequence[Manifest], stored: Objects) -> None:

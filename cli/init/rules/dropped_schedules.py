@@ -7,9 +7,19 @@ import shlex
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import datetime
 
-from fivespot.cli.init.rules.existing import Key, Manifest, Objects, key_of, references_of, with_dependencies
+from fivespot.cli.init.rules.existing import (
+    Key,
+    Manifest,
+    Objects,
+    Output,
+    Stored,
+    key_of,
+    references_of,
+    schedule_of,
+    with_dependencies,
+)
 from fivespot.cli.init.rules.generated import is_generated
-from fivespot.cli.init.rules.portable import unchanging_manifest
+from fivespot.cli.init.rules.portable import applied_manifest, unchanging_manifest
 from fivespot.cli.init.rules.report import step
 from fivespot.cli.init.rules.stock_schedule import STOCK_NAME
 from fivespot.core.api.kinds import COMPOSITE, TIME_BASED
@@ -36,18 +46,9 @@ def require_dates_kept(
     after = {key_of(body): body for body in providers}
     lost: dict[str, set[str]] = {}
     for old, new in set(moves):
-        of_file = {key for key in with_dependencies([new], after) if not is_generated(after.get(key))}
-        kept = {date for key in of_file for date in _dates(key, after.get(key), today)}
-        followed = with_dependencies([old], before)
-        with_days_off = {it for key in followed for it in _generated_members(key, "not", before)}
-        for key in {*followed}.difference(of_file, offered, with_days_off):
-            if dates := _dates(key, before.get(key), today) - kept:
-                lost.setdefault(key[1], set()).update(dates)
-        # A condition without dates may get some tomorrow. Another one may take its place.
-        conditions = _generated_members(old, "allOf", before)
-        dropped = {it for it in conditions if not is_generated(before.get(it))}.difference(of_file, offered)
-        added = of_file.intersection([new, *_generated_members(new, "allOf", after)]).difference(conditions)
-        for _, name in dropped if len(dropped) > len(added) else ():
+        for name, dates in _lost_dates(old, new, before, after, offered, today):
+            lost.setdefault(name, set()).update(dates)
+        for _, name in _lost_conditions(old, new, before, after, offered):
             lost.setdefault(name, {"a further condition"})
     if lost:
         names = ", ".join(f"{name} ({join_first_names(dates)})" for name, dates in sorted(lost.items()))
@@ -57,6 +58,32 @@ def require_dates_kept(
         raise FivespotError(
             f"the machines obey {names}, and the output lacks that; {remedy}, or drop it with --overwrite"
         )
+
+
+def _lost_dates(
+    old: Key, new: Key, before: Objects, after: Objects, offered: Collection[Key], today: str
+) -> Iterator[tuple[str, set[str]]]:
+    of_user = _of_user(with_dependencies([new], after), after)
+    kept = {date for key in of_user for date in _dates(key, after.get(key), today)}
+    followed = with_dependencies([old], before)
+    with_days_off = {it for key in followed for it in _generated_members(key, "not", before)}
+    for key in {*followed}.difference(of_user, offered, with_days_off):
+        if dates := _dates(key, before.get(key), today) - kept:
+            yield key[1], dates
+
+
+def _lost_conditions(
+    old: Key, new: Key, before: Objects, after: Objects, offered: Collection[Key]
+) -> set[Key]:
+    """A condition without dates may get some tomorrow. But another one may take its place."""
+    conditions = _of_user(_generated_members(old, "allOf", before), before)
+    dropped = conditions.difference(with_dependencies([new], after), offered)
+    added = _of_user([new, *_generated_members(new, "allOf", after)], after) - conditions
+    return dropped if len(dropped) > len(added) else set()
+
+
+def _of_user(keys: Iterable[Key], objects: Objects) -> set[Key]:
+    return {key for key in keys if not is_generated(objects.get(key))}
 
 
 def is_generated_all_of(key: Key, objects: Objects) -> bool:
@@ -82,6 +109,22 @@ def _dates(key: Key, body: Manifest | None, today: str) -> set[str]:
     if spec.get("validThrough"):
         dates.add(f"validThrough: {spec['validThrough']}")
     return dates | {"enabled: false"} if spec.get("enabled") is False else dates
+
+
+def as_stored(machines: Sequence[Manifest], stored: Stored, printed: Sequence[Manifest] = ()) -> Output:
+    """Return manifests that leave the stored ones of these machines as they are, also with pruning.
+
+    They include each schedule that such a machine follows, unless it is among the `printed` ones.
+    """
+    found = (same for same in map(stored.same_as, machines) if same is not None)
+    kept = [applied_manifest(it) for it in found if not it["metadata"].get("deletionTimestamp")]
+    providers = []
+    for part in Output(machines=kept).by_namespace():
+        before = stored.beside(part.machines[0])
+        keys = with_dependencies(map(schedule_of, part.machines), before)
+        missing = before.keys() - {*map(key_of, printed)}
+        providers += (unchanging_manifest(before[key]) for key in keys if key in missing)
+    return Output(providers=providers, machines=kept)
 
 
 def schedules_to_keep(

@@ -176,6 +176,11 @@ def key_of(body: Manifest) -> Key:
     return body["kind"], body["metadata"]["name"]
 
 
+def key_in(reference: Manifest) -> Key:
+    """Return the kind and the name that a reference has."""
+    return reference["kind"], reference["name"]
+
+
 def label_of(body: Manifest) -> str:
     """Return kind, namespace and name, for a message."""
     return f"{body['kind']} {name_of(body)}"

@@ -27,19 +27,26 @@ from fivespot.core.protocol.features import TRIGGERS, UNLOCK
 from fivespot.core.texts.phrases import join_first_names
 
 _PROGRAMS: Final = "spec.killIfCommands"
+_OF_SERVERS: Final = "The options reach a row with `no owner` only while its schedule closes parts of days. "
 
 
 def require_triggers_kept(wanted: Output, stored: Objects) -> None:
-    """Raise FivespotError if a stored machine with an owner would lose a trigger, or all its programs."""
+    """Raise FivespotError if a stored machine would lose a trigger, or all its programs.
+
+    A machine may lose them as its row becomes that of a server, but not because its timetable has changed.
+    """
     remedies = {trigger.path: trigger.option for trigger in TRIGGERS} | {
         _PROGRAMS: "--program, or their cells"
     }
     has_owner = owner_test(wanted.providers)
     lost: dict[str, set[str]] = {}
+    has_servers = False
     for machine in wanted.machines:
-        if (old := stored.get(key_of(machine))) is not None and has_owner(machine):
+        old = stored.get(key_of(machine))
+        if old is not None and (has_owner(machine) or schedule_of(old) == schedule_of(machine)):
             for field in _removed_fields(old, machine) & remedies.keys():
                 lost.setdefault(field, set()).add(machine["metadata"]["name"])
+                has_servers = has_servers or not has_owner(machine)
     if lost:
         losses = "; ".join(
             f"{field} from {join_first_names(names, MAX_NAMES_PER_NOTE)} (to keep it: {remedies[field]})"
@@ -47,7 +54,7 @@ def require_triggers_kept(wanted: Output, stored: Objects) -> None:
         )
         raise FivespotError(
             f"an apply would remove what gives the owners their hosts back: {losses}. "
-            "If you mean that, add --overwrite for this run"
+            f"{_OF_SERVERS if has_servers else ''}If you mean that, add --overwrite for this run"
         )
 
 
@@ -117,6 +124,6 @@ def require_more_than_a_freeze(wanted: Output, stored: Objects) -> None:
         )
         raise FivespotError(
             f"{schedule_of(refused[0])[1]} closes only whole days, so on all others these hosts would be "
-            f"lent by day, too: {names}. Write their hours, or `no owner`, into a column working-hours; or "
-            f"give the lent hours as another --schedule FILE.{waiting} If you mean that, add --overwrite"
+            f"lent by day, too: {names}. Let them also follow a schedule with their lent hours; or in a "
+            f"sheet, write their working hours, or `no owner`.{waiting} If you mean that, add --overwrite"
         )

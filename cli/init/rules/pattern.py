@@ -85,13 +85,6 @@ class FleetPattern:
         return [it.body for it in self.offered.providers] if self.offered else self.providers
 
     @property
-    def copies_of_conditions(self) -> Sequence[Manifest]:
-        """The schedules of the `conditions`, with their members, but without the composite of all."""
-        if len(self.conditions) > 1:
-            return self.providers[1:]
-        return self.providers if self.conditions else ()
-
-    @property
     def identity(self) -> tuple[str, str]:
         """The name of the machine, and its address or the name of its Node."""
         host = value_at(self.machine, "spec", "node", "name")

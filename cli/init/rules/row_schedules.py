@@ -37,16 +37,18 @@ def with_all_schedules(
     providers = {(it["metadata"].get("namespace"), key_of(it)): it for it in copies}
     machines: list[Manifest] = []
     for each in row_machines:
-        named = hours.get(each.row.line)
-        made = [*named.members, named.schedule] if named else []
-        followed = [*map(reference_to, made[-1:]), *references.get(each.row.line, ())]
-        if followed[1:]:
+        made = []
+        followed = [*references.get(each.row.line, ())]
+        if named := hours.get(each.row.line):
+            made += [*named.members, named.schedule]
+            followed.insert(0, reference_to(named.schedule))
+        schedule = followed[0]
+        if len(followed) > 1:
             made.append(all_of(followed))
-        for schedule in in_namespace(made, each.namespace):
-            _add(providers, each.namespace, schedule)
-        machines.append(
-            with_value(each.machine, "spec.schedule", reference_to(made[-1]) if made else followed[0])
-        )
+            schedule = reference_to(made[-1])
+        for body in in_namespace(made, each.namespace):
+            _add(providers, each.namespace, body)
+        machines.append(with_value(each.machine, "spec.schedule", schedule))
     has_owner = owner_test(providers.values())
     meanings: dict[str, list[str]] = {}
     for index, each in enumerate(row_machines):

@@ -19,6 +19,7 @@ from fivespot.cli.init.rules.existing import (
     Key,
     Manifest,
     Output,
+    key_in,
     key_of,
     reference_to,
     references_of,
@@ -110,7 +111,7 @@ def _room_warnings(
     for room in sorted(rooms.keys() & offered_names):
         names = []
         for each in rooms[room]:
-            keys = [(it["kind"], it["name"]) for it in references.get(each.row.line, ())]
+            keys = map(key_in, references.get(each.row.line, ()))
             if all(name != room for _, name in with_dependencies(keys, bodies)):
                 names.append(each.name)
         if names:

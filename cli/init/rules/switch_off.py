@@ -98,6 +98,11 @@ def switched_off(
     return Output(machines=[*map(_disabled, own)], notes=notes)
 
 
+def gives_host_back(machines: Iterable[Manifest], stored: Stored) -> bool:
+    """Whether one of the machines that are switched off is still enabled in the cluster."""
+    return any(value_at(stored.same_as(it), "spec", "enabled") is not False for it in machines)
+
+
 def _identities(machine: Manifest) -> set[tuple[str, ...]]:
     """Return the keys of which a machine shares at least one with the manifest of its row."""
     host = host_of(machine)

@@ -61,7 +61,8 @@ def event_remarks(
 def event_warnings(selection: Selection, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:
     """Yield a warning wherever the schedule may lack a time that the author of a file meant."""
     of_all_locations = attrs.evolve(selection, location=None)
-    yield from empty_year_warnings(attrs.evolve(calendar, events=of_all_locations.events))
+    if selection.events:
+        yield from empty_year_warnings(attrs.evolve(calendar, events=of_all_locations.events))
     if names := selection.names_without_length:
         effect = "last only for --before and --after" if margins else "are left out"
         text = f"events without a length {effect}: {', '.join(names)}"

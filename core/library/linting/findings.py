@@ -17,6 +17,7 @@ from fivespot.core.decision.want.override import (
     reason_of_invalid,
 )
 from fivespot.core.errors import InvalidSpec
+from fivespot.core.kubernetes.bodies import labels_of
 from fivespot.core.library.fleet import Fleet, Machine, about, require_fleet
 from fivespot.core.library.linting.composites import composite_pitfalls
 from fivespot.core.library.linting.embedded import pitfalls
@@ -32,6 +33,7 @@ from fivespot.core.library.references import missing_providers, references, thir
 from fivespot.core.library.simulation.schedules import Providers, answer_in
 from fivespot.core.library.simulation.unknown_answers import nesting_fault
 from fivespot.core.library.switches import switch_advice
+from fivespot.core.names import FROM_SHEET_LABEL
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
 from fivespot.core.public.remarks import Level, Remark, by_severity, note, warning
 from fivespot.core.schedule import lint_schedule
@@ -108,7 +110,9 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Remark]:
             yield about(provider, beginning)
         for remark in lint_schedule(provider.kind, provider.body["spec"], at=at):
             field = f"spec.{remark.field}" if remark.field else "spec"
-            if ending is None or field != ending.field:
+            # `init` means that a night shift goes on into a day off.
+            is_meant = remark.code == "ClosedDateOpen" and FROM_SHEET_LABEL in labels_of(provider.body)
+            if not is_meant and (ending is None or field != ending.field):
                 yield about(provider, attrs.evolve(remark, field=field))
 
 

@@ -34,6 +34,11 @@ def test_plain_days_go_from_the_first_event_to_the_last(tmp_path: Path, subtests
             assert known_days(schedule_of(tmp_path, *bodies)) == days
 
 
+def test_margin_does_not_make_a_deadline_a_known_day(tmp_path: Path) -> None:
+    deadline = vevent(f"DTSTART:{day(60):%Y%m%d}T120000Z")
+    assert known_days(schedule_of(tmp_path, TERM + deadline, before=timedelta(minutes=15))) == (-20, 40)
+
+
 def test_other_days_need_years(tmp_path: Path, subtests: pytest.Subtests) -> None:
     weekend = vevent("DTSTART:20270115T180000Z", "DTEND:20270118T060000Z")
     for case, bodies, reason, advised in (
@@ -41,6 +46,7 @@ def test_other_days_need_years(tmp_path: Path, subtests: pytest.Subtests) -> Non
         ("a long weekend", [weekend], "only whole days", []),
         ("a freeze with a gap", [whole_days(0, 5) + whole_days(200, 205)], "only whole days", []),
         ("exams after a term", [TERM, whole_days(80, 90)], "1.ics has only whole days", []),
+        ("a holiday of next term", [TERM + whole_days(75, 75)], f"after {day(40)}", []),
         ("next term", [classes(15, 80)], f"from today until {day(15)}", []),
         (
             "a resit",

@@ -21,6 +21,8 @@ from fivespot.cli.shared.calendars.rules.selection import EventFile, Selection
 
 _LONG_GAP: Final = timedelta(days=60)
 """Longer than the holidays within a term."""
+_LAST_HOLIDAYS: Final = timedelta(days=30)
+"""Whole days that end later after the last class may be the public holidays of the next term."""
 TWO_WEEKS: Final = timedelta(weeks=2)
 _DAY: Final = timedelta(days=1)
 
@@ -71,6 +73,9 @@ def require_plain_days(selection: Selection, now: datetime) -> None:
             f"there is no event in {selection.label} between {gap[0]} and {gap[1]}",
             advice if begins_soon and run.has_short_event else "",
         )
+    last_class = max(it.last for it in _event_spans(selection, selection.files) if it.has_short_event)
+    if run.last - last_class > _LAST_HOLIDAYS:
+        ask_for_years(f"after {last_class}, {selection.label} has only whole days, until {run.last}")
     if not begins_soon:
         ask_for_years(
             f"there is no event in {selection.label} from today until {run.first}",
@@ -111,9 +116,9 @@ def _runs(selection: Selection, files: Sequence[EventFile]) -> list[Span]:
 
 def _event_spans(selection: Selection, files: Sequence[EventFile]) -> Iterator[Span]:
     for file in files:
-        for occurrence in file.occurrences:
-            if not occurrence.takes_time:
-                continue
+        counted = [it for it in file.occurrences if it.takes_time]
+        # A margin gives a deadline a length. But it may be months after the last class.
+        for occurrence in [it for it in counted if it.own_time[0] < it.own_time[1]] or counted:
             start, end = occurrence.own_time
             first = start.astimezone(file.zone).date()
             # An event that ends at midnight does not touch the next day.
