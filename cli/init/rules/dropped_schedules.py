@@ -118,7 +118,7 @@ def as_stored(machines: Sequence[Manifest], stored: Stored, printed: Sequence[Ma
     """
     found = (same for same in map(stored.same_as, machines) if same is not None)
     kept = [applied_manifest(it) for it in found if not it["metadata"].get("deletionTimestamp")]
-    providers = []
+    providers: list[Manifest] = []
     for part in Output(machines=kept).by_namespace():
         before = stored.beside(part.machines[0])
         keys = with_dependencies(map(schedule_of, part.machines), before)

@@ -94,7 +94,7 @@ def require_classes_kept(wanted: Output, stored: Objects, now: datetime) -> None
 
 def _is_closed_for_events(schedule: Manifest) -> bool:
     during = value_at(schedule, "metadata", "annotations", CALENDAR_DURING)
-    return schedule["kind"] == TIME_BASED.name and during == "closed"
+    return key_of(schedule)[0] == TIME_BASED.name and str(during) == "closed"
 
 
 def _event_days(calendar: Manifest) -> set[str]:
