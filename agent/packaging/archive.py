@@ -24,6 +24,7 @@ _START: Final = "fivespot.agent.archive_start"
 _NEVER_IMPORTED: Final = (
     "fivespot.adapters.files",
     "fivespot.cli",
+    "fivespot.core.library",
     "fivespot.adapters.node.pyroute2_connector",
 )
 _LICENCE: Final = re.compile(r"(-info|/licenses)/(LICEN[CS]E|COPYING|NOTICE)[^/]*$")

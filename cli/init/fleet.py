@@ -85,8 +85,8 @@ def _with_cluster_schedules(
         wanted = stock_schedule.with_stored_hours(wanted, stored, knows_zone=names_zone or zone is not None)
     if not options.overwrite and not options.only_adds:
         stock_schedule.require_no_hours_replaced(wanted, stored, is_stock=is_stock, names_zone=names_zone)
-    if options.only_adds and (is_stock or name):  # omit the copy of a stored schedule
-        return attrs.evolve(wanted, providers=[it for it in wanted.providers if key_of(it) not in stored])
+    if options.only_adds and name:  # omit the copy of a stored schedule
+        return attrs.evolve(wanted, providers=[])
     return wanted
 
 

@@ -148,7 +148,7 @@ def test_crd_that_is_not_served_yet_is_awaited(floors: Floors) -> None:
     add_node(floors, "desk-7")
     floors.add("default", nights(name=HOURS))
     floors.server.faults.add(Answer(404), verb="list", resource="timebasedspotschedules", times=1)
-    assert names(floors.run(INIT)) == ["desk-7"]
+    assert names(floors.run(INIT)) == [HOURS, "desk-7"]
 
 
 def test_cluster_without_crds_has_nothing_to_harm(tmp_path: Path) -> None:

@@ -3,7 +3,7 @@
 import re
 import shlex
 import subprocess
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from fivespot.core.names import CONSENT_LABEL
@@ -45,7 +45,7 @@ def test_advised_only_survives_the_shell(tmp_path: Path) -> None:
 
 def test_advised_calendar_prints_a_schedule(tmp_path: Path) -> None:
     ics = tmp_path / "term.ics"
-    lecture = f"DTSTART:{datetime.now(UTC).year + 1}0302T090000Z\nDURATION:PT1H"
+    lecture = f"DTSTART:{datetime.now(UTC) + timedelta(days=2):%Y%m%d}T090000Z\nDURATION:PT1H"
     ics.write_text(f"BEGIN:VCALENDAR\nBEGIN:VEVENT\n{lecture}\nEND:VEVENT\nEND:VCALENDAR\n")
     file = written(tmp_path, plain_desk("a"))
     (command,) = re.findall("`5spot (.*?)`", of_sheet(tmp_path, "node\na\n", "--schedule", file).err)
