@@ -12,7 +12,16 @@ from fivespot.cli.init.rules.apply_notes import apply_notes
 from fivespot.cli.init.rules.columns import HOURS
 from fivespot.cli.init.rules.defaults import endless_hold_warnings, with_defaults
 from fivespot.cli.init.rules.dropped_schedules import is_generated_all_of, require_dates_kept
-from fivespot.cli.init.rules.existing import Manifest, Objects, Output, host_of, key_in, key_of, schedule_of
+from fivespot.cli.init.rules.existing import (
+    Manifest,
+    Objects,
+    Output,
+    differing_fields,
+    host_of,
+    key_in,
+    key_of,
+    schedule_of,
+)
 from fivespot.cli.init.rules.generated import is_generated
 from fivespot.cli.init.rules.hours_text import hours_text
 from fivespot.cli.init.rules.lost_protection import (
@@ -85,8 +94,10 @@ def _with_cluster_schedules(
         wanted = stock_schedule.with_stored_hours(wanted, stored, knows_zone=names_zone or zone is not None)
     if not options.overwrite and not options.only_adds:
         stock_schedule.require_no_hours_replaced(wanted, stored, is_stock=is_stock, names_zone=names_zone)
-    if options.only_adds and name:  # omit the copy of a stored schedule
-        return attrs.evolve(wanted, providers=[])
+    if options.only_adds and (is_stock or name):
+        # The copy of a stored schedule is no change to refuse, even if it lacks the label of a tool.
+        same = [it for it in wanted.providers if not differing_fields(it, stored.get(key_of(it), it))]
+        return attrs.evolve(wanted, providers=[] if name else same)
     return wanted
 
 

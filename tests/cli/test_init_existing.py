@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.cli.init.rules.existing import full_spec
+from fivespot.cli.shared.fleets.rules.apply_patch import with_last_applied
 from fivespot.core.names import CLAIMED_BY_ANNOTATION, CONSENT_LABEL, LAST_APPLIED, ONLY_ANNOTATION
 from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.init_runs import (
@@ -202,3 +203,12 @@ def test_machine_that_differs_is_printed_as_it_is_stored(floors: Floors) -> None
     apply(floors, ended := floors.run("init --nodes desk-7,desk-8,desk-9"))
     assert sorted(names(ended)) == sorted([*names(first), "desk-9", HOURS])
     assert (stored(), "killSwitch" in ended.out) == (before, False)
+
+
+@on_floors
+def test_stock_schedule_of_an_apply_set_is_no_obstacle(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    schedule, _ = printed(floors.run(INIT))
+    schedule["metadata"]["labels"] = {"applyset.kubernetes.io/part-of": "fleet"}
+    floors.add("default", with_last_applied(schedule))
+    assert names(floors.run(INIT)) == [HOURS, "desk-7"]

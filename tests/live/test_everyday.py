@@ -32,7 +32,7 @@ ROOM = DESKS[::2]
 TODAY = datetime.now(UTC).date()
 MONDAY = TODAY + timedelta(days=14 - TODAY.weekday())
 """Of the exam week."""
-RENEWED = ("overrides", "validThrough", names.CALENDAR_DAYS, names.CALENDAR_SOURCE)
+RENEWED = ("overrides", "validThrough", names.CALENDAR_DAYS, names.CALENDAR_SOURCE, names.CALENDAR_ANNOTATION)
 
 
 @attrs.frozen

@@ -1,6 +1,6 @@
 """Select the manifests of `5spot init --nodes` whose apply only adds objects, and changes no stored one.
 
-A Node's stored machine is printed as it is, because an apply that prunes deletes what the output lacks.
+A Node's stored machine is printed unchanged, because pruning deletes each object that the output lacks.
 A Node is left out if it has another machine, or may have one in a namespace that the user may not list.
 """
 
@@ -65,7 +65,7 @@ def only_new_objects(
         for why in reasons.values()
     ]
     if more := [*reasons][MAX_NAMES_PER_NOTE:]:
-        text = f"nor to these, for such reasons: {', '.join(more)}"
+        text = f"the options are not applied to these, either: {', '.join(more)}"
         notes[MAX_NAMES_PER_NOTE:] = [warning("ObjectLeftOut", "", text)]
     if machines:
         _refuse_dangling_references([*wanted.providers, *machines], stored.beside(machines[0]))

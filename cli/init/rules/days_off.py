@@ -41,7 +41,7 @@ def require_one_zone(hours: Iterable[NamedHours]) -> None:
 
 
 def days_off_notes(entries: Sequence[str], now: datetime) -> Iterator[Remark]:
-    """Yield a note with the length of each range, and with what is past, so that a typing error shows."""
+    """Yield a note that counts each range's days and marks past dates, so that a typing error shows."""
 
     def described(entry: str) -> str:
         if entry.rpartition("/")[2] < now.date().isoformat():

@@ -1,4 +1,4 @@
-"""A freeze is told from a timetable by what it closes, on any day on which one asks."""
+"""A freeze closes only whole days, and a timetable parts of days. Today's date does not matter."""
 
 from fivespot.core.schedule import TIME_BASED, read_spec
 from fivespot.core.schedule.closures import Closes, closures_of
