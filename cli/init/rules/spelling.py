@@ -1,20 +1,9 @@
-"""Recognises placeholders such as `TBD`, and turns the text of a cell into a name or a label."""
+"""Recognise placeholders such as `TBD` and a spreadsheet's errors, and compare the spellings of cells."""
 
 import re
 from typing import Final
 
-from fivespot.core.texts.object_names import (
-    as_label,
-    as_name,
-    has_other_alphabet,
-    shortened_name,
-    without_accents,
-)
-
-__all__ = [
-    "as_label", "as_name", "has_other_alphabet", "is_placeholder", "label_key", "shortened_name",
-    "with_plain_separators",
-]  # fmt: skip
+from fivespot.core.texts.object_names import as_label, without_accents
 
 _PLACEHOLDER: Final = re.compile(
     r"[\W_]+|#[\w/]+[!?]|#n/?[av]|<[^<>]*>|(system|microsoft)\..*(\[\]|collection)"
