@@ -1,7 +1,8 @@
 """`5spot init SHEET`: the machines for the rows of a spreadsheet.
 
 One run reports the problems of all columns, cells and Nodes, so each step goes on with the valid rows.
-If the sheet is valid, no refusal holds back a no: the other machines are then printed as they are stored.
+If a guard refuses a run that switches a host off, the host is switched off all the same. The other machines
+are then printed as they are stored.
 """
 
 from collections.abc import Iterator, Sequence

@@ -34,7 +34,7 @@ def closures_of(spec: TimeBasedSpec, *, is_inverted: bool = False) -> Closes:
     line = compile_local_timeline(attrs.evolve(spec, enabled=True))
     start = _first_day(spec) * DAY_SECONDS - 2 * WEEK_SECONDS
     edges = [*islice(_edges(line, start), _MAX_EDGES)]
-    # Before the first edge and after the last, the line may stay as it is for ever.
+    # An endless span before the first edge or after the last counts as at least a week.
     bounds = [start - WEEK_SECONDS, *edges] if line.before(start) is None else edges
     if len(edges) < _MAX_EDGES:
         bounds = [*bounds, max([start, *edges]) + WEEK_SECONDS]

@@ -75,7 +75,10 @@ def _lost_dates(
 def _lost_conditions(
     old: Key, new: Key, before: Objects, after: Objects, offered: Collection[Key]
 ) -> set[Key]:
-    """A condition without dates may get some tomorrow. But another one may take its place."""
+    """Return the dropped members of a generated `allOf`, unless as many new ones replace them.
+
+    A member without dates counts, too: it may be a freeze that gets its dates later.
+    """
     conditions = _of_user(_generated_members(old, "allOf", before), before)
     dropped = conditions.difference(with_dependencies([new], after), offered)
     added = _of_user([new, *_generated_members(new, "allOf", after)], after) - conditions
