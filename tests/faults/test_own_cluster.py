@@ -144,7 +144,7 @@ async def test_lists_of_closed_nodes_delay_no_reclaim(here: Lab) -> None:
     for number in range(count):
         PlainNode(here, f"closed-{number}").add_machine(enabled=False)
     await here.start_controller()
-    await server.faults.watched(count, resource="pods")
+    await here.until_phase("Disabled", name=f"closed-{count - 1}")
     await here.until(lambda: bool(desk.pods()))
     await here.rest(5)
     await here.kill_controller()

@@ -30,7 +30,6 @@ from fivespot.core.decision.observation import (
     DependentView,
     MachineView,
     NodeView,
-    PodView,
     ProviderView,
     lookup_keys_of,
 )
@@ -231,32 +230,6 @@ AGENT_CONFIGS: Final = WatchSpec[Known[AgentConfigView]](
 """The configurations of node agents in a child cluster."""
 
 
-def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
-    """Return the stream of one Node's pods. The pods of a whole cluster are never cached.
-
-    `brief` is for a cache that is needed at once, and perhaps only for a moment, as in a reclaim.
-    """
-    return WatchSpec(
-        group="",
-        kind="Pod",
-        version="v1",
-        fields=f"spec.nodeName={node}",
-        brief=brief,
-        urgent=True,
-        read=_POD,
-    )
-
-
-def closed_pods_stream(node: str) -> WatchSpec[Known[PodView]]:
-    """Return the stream of the pods of a closed Node. A Failed pod may still run, if it was given up.
-
-    The stream's requests are not `urgent`: every closed Node of a fleet has such a stream, and all of them
-    list their pods at the same time when the controller starts.
-    """
-    fields = f"status.phase!=Succeeded,spec.nodeName={node}"
-    return attrs.evolve(pods_stream(node), fields=fields, urgent=False)
-
-
 def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
     """Return the stream of one Secret, so that the controller needs no permission to read all of them."""
     return WatchSpec(
@@ -272,7 +245,7 @@ def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
 
 _PROVIDER: Final = known(reading.read_provider)
 _DEPENDENT: Final = known(reading.read_dependent)
-_POD: Final = known(reading.read_pod)
+read_pod: Final = known(reading.read_pod)
 
 
 def cached_view[T](reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:

@@ -115,15 +115,14 @@ class Watching[V]:
         self._reached_version = ""
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
 
-    def went_back(self, current: str) -> bool:
+    def _went_back(self, current: str) -> bool:
         """Whether the server's current version is older than one that a list or the watch has reached."""
         return older(current, self._reached_version)
 
     def begin_list(self) -> None:
         """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
 
-        A consistent list includes them all. Do not call this for a list from the server's cache, which may
-        lack some of them.
+        A consistent list includes them all.
         """
         writes = {key: self._stamps[key] for key in self._keys_ahead_of_watch}
         self._undelivered_before_list = _Undelivered(
@@ -188,7 +187,7 @@ class Watching[V]:
 
     def _overruled_by_list(self, version: str) -> _Undelivered:
         """Return our writes and deletions that a list at `version` overrules, even if they look newer."""
-        if self.went_back(version):
+        if self._went_back(version):
             # After a restore of etcd, the list overrules every cached object and every deletion.
             return _Undelivered(writes=self._stamps, deletions=self._undelivered_deletions)
         return self._undelivered_before_list

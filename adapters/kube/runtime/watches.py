@@ -15,6 +15,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotSer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.runtime.reflector import Reflector
+from fivespot.adapters.kube.runtime.retries import UNRELIABLE_AFTER
 from fivespot.adapters.kube.runtime.watch_state import IndexKeys, Key, Read, no_index_keys
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -28,8 +29,6 @@ _ERROR_RETRY_SECONDS: Final = 5.0
 _EARLY_RETRIES: Final = 5
 _VERSION_CHECK_SECONDS: Final = 300.0
 """Seconds between checks whether the preferred version is served now. Kinds are upgraded once in months."""
-UNRELIABLE_AFTER: Final = 15.0
-"""Seconds for which a stream may be forbidden, or a `perishable` one fail, before its cache is unreliable."""
 _UNHEALTHY_AFTER: Final = 60.0
 """Seconds for which a stream may fail before the health checks report it."""
 
@@ -44,7 +43,7 @@ class WatchSpec[V]:
         label: the label that an object must have, with any value.
         fields: a field selector, as in a URL.
         expected: whether a missing kind may be in the same apply as the object that names it.
-        brief, urgent: see `Reflector`. The first user decides.
+        urgent: see `Reflector`. The first user decides.
         perishable: whether any long failure makes the cache unreliable. Its recovery then calls `on_state`.
     """
 
@@ -54,7 +53,6 @@ class WatchSpec[V]:
     namespace: str | None = None
     label: str | None = None
     fields: str | None = None
-    brief: bool = attrs.field(default=False, eq=False)
     urgent: bool = attrs.field(default=False, eq=False)
     expected: bool = attrs.field(default=False, eq=False)
     perishable: bool = attrs.field(default=False, eq=False)
@@ -74,7 +72,6 @@ class _Running:
     task: asyncio.Task[None] = attrs.field(init=False)
     reflector: Reflector[Any] | None = None
     served: bool = True
-    denied: Forbidden | None = None
     failing_since: float = math.inf
     fault: FivespotError | None = None
     earlier_objects: dict[Key, Any] = attrs.field(factory=dict)
@@ -161,13 +158,9 @@ class Watches:
         return running.fault or (running.reflector.failing if running.reflector is not None else None)
 
     def denied(self, stream: WatchSpec[Any]) -> Forbidden | None:
-        """Return the error if a stream has been forbidden for 15 s and does not work again yet, else None.
-
-        The cache of such a stream is stale, and may stay so: a missing permission lasts until a person grants
-        it. Other errors are not returned, because a server that is down or too busy recovers by itself.
-        """
-        running = self._running.get(stream)
-        return running.denied if running is not None else None
+        """Return the error if a stream has been forbidden for so long that its cache is stale; else None."""
+        reflector = self.reflector(stream)
+        return reflector.denied if reflector is not None else None
 
     def checks(self, required: Collection[WatchSpec[Any]] = ()) -> list[Check]:
         """Return a health check for every stream. An unserved kind is a problem only if it is required."""
@@ -242,7 +235,6 @@ class Watches:
             running.earlier_objects |= reflector.last_known()
             running.reflector = None
             running.served = not unserved.is_set()
-            running.denied = None
             self._report_state(stream, running)
             has_never_listed = math.isinf(reflector.age)
             if has_never_listed:
@@ -284,7 +276,6 @@ class Watches:
             namespace=stream.namespace,
             label_selector=stream.label,
             field_selector=stream.fields,
-            brief=stream.brief,
             urgent=stream.urgent,
             clock=self._clock,
             read=stream.read,
@@ -292,29 +283,23 @@ class Watches:
             on_change=lambda key, old, new: self._report_change(stream, key, old, new),
             on_served_change=lambda served: None if served else unserved.set(),
             on_end=lambda reason: self._metrics.count_watch_restart(stream.kind, reason),
-            on_failing=lambda: self._check_reliability(stream, running),
+            on_failing=lambda: self._report_recovery(stream, running),
+            on_denied_change=lambda: self._report_state(stream, running),
         )
 
-    def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
-        """Notify a stream's users when `denied` changes, or a `perishable` stream ends a long failure.
+    def _report_recovery(self, stream: WatchSpec[Any], running: _Running) -> None:
+        """Notify the users of a `perishable` stream when it ends a long failure.
 
         If no object has changed meanwhile, no watch event tells the users that the cache is reliable again.
         """
         reflector = running.reflector
-        was_denied = running.denied is not None
         now = self._clock.monotonic()
-        has_perishable_recovered = False
-        if reflector is None or reflector.failing is None:  # the stream works
-            had_long_failure = now - running.failing_since >= UNRELIABLE_AFTER
-            has_perishable_recovered = stream.perishable and had_long_failure
-            running.denied = None
-            running.failing_since = math.inf
-        else:
+        if reflector is not None and reflector.failing is not None:
             running.failing_since = now - reflector.failing_seconds
-            if isinstance(reflector.failing, Forbidden) and reflector.failing_seconds >= UNRELIABLE_AFTER:
-                running.denied = reflector.failing
-        is_denied = running.denied is not None
-        if has_perishable_recovered or is_denied != was_denied:
+            return
+        had_long_failure = now - running.failing_since >= UNRELIABLE_AFTER
+        running.failing_since = math.inf
+        if stream.perishable and had_long_failure:
             self._report_state(stream, running)
 
     def _report_change[V](self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:

@@ -24,7 +24,6 @@ from fivespot.adapters.kube.control.streams import (
     MACHINES,
     NODES,
     dependent_stream,
-    pods_stream,
     provider_stream,
     secret_stream,
 )
@@ -193,13 +192,6 @@ def machine(name: str = DESK, **spec: Any) -> Object:
     return made
 
 
-def _pod(name: str) -> Object:
-    return {
-        "metadata": {"name": name},
-        "spec": {"nodeName": DESK, "containers": [{"name": "c", "image": "i"}]},
-    }
-
-
 def _watched() -> tuple[Watched, ...]:
     view = reading.read_machine(machine())
     provider, bootstrap, infrastructure = (
@@ -240,7 +232,6 @@ def _watched() -> tuple[Watched, ...]:
         Watched(
             NODES, "nodes", two, lambda name: named(name, spec={"providerID": f"x://{name}"}), namespace=""
         ),
-        Watched(pods_stream(DESK), "pods", two, _pod),
     )
 
 

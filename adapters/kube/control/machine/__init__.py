@@ -7,7 +7,7 @@
 * `status` writes the status, and `slots` limits how many machines join or drain at the same time.
 
 `watch_router` turns watch events into the keys of machines. `children` keeps the connections to the child
-clusters, which have the Nodes and the pods.
+clusters, which have the Nodes and the `pods`.
 
 A machine is urgent while a person waits for its host: in a reclaim, or with the kill switch. Urgent work has
 its own workers and request slots. Work for which no host waits is postponed: see `idle_work`, `later_reports`

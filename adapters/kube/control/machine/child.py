@@ -12,11 +12,13 @@ from fivespot.adapters.kube.client.kubeconfig import KubeconfigRejected
 from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.cluster_probe import ClusterProbe
 from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
+from fivespot.adapters.kube.control.machine.pods.cache import PodCache
 from fivespot.adapters.kube.control.machine.pool_config_map import PoolConfigMap
 from fivespot.adapters.kube.control.machine.secrets import SecretMissing
 from fivespot.adapters.kube.control.streams import NODES, cached_view
 from fivespot.adapters.kube.runtime.reflector import Reflector
-from fivespot.adapters.kube.runtime.watches import UNRELIABLE_AFTER, Watches
+from fivespot.adapters.kube.runtime.retries import UNRELIABLE_AFTER
+from fivespot.adapters.kube.runtime.watches import Watches
 from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.messages import GRANT_NODE_RIGHTS_REMEDY
@@ -32,6 +34,7 @@ class Child:
     gateway: Gateway
     watches: Watches
     nodes_synced: asyncio.Event
+    pods: PodCache
     authors: Authors
     daemon_sets: DaemonSets
     pool: PoolConfigMap
@@ -96,6 +99,7 @@ class Child:
     async def close(self) -> None:
         """Stop the streams and close the client."""
         await self.watches.close()
+        await self.pods.close()
         await self.probe.close()
         await self.pool.close()
         await self.daemon_sets.close()
@@ -109,6 +113,7 @@ class Child:
         once. `wait_for_writes` returns when the running writes to this cluster have ended.
         """
         await self.watches.close()
+        await self.pods.close()
         await self.probe.close()
         await self.pool.close()
         await wait_for_writes()

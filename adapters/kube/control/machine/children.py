@@ -20,6 +20,7 @@ from fivespot.adapters.kube.control.machine.child import Child, unreachable
 from fivespot.adapters.kube.control.machine.cluster_probe import ClusterProbe
 from fivespot.adapters.kube.control.machine.daemon_sets import DaemonSets
 from fivespot.adapters.kube.control.machine.pacing import Pacing
+from fivespot.adapters.kube.control.machine.pods.cache import PodCache
 from fivespot.adapters.kube.control.machine.pool_config_map import PoolConfigMap
 from fivespot.adapters.kube.control.machine.running_writes import RunningWrites
 from fivespot.adapters.kube.control.machine.secrets import ChildKey, Secrets
@@ -197,6 +198,7 @@ class Children:
         self.pacing.forget(user)
         if entry.child is not None:
             entry.child.watches.want(user, streams=())
+            entry.child.pods.release(user)
             entry.child.daemon_sets.want(user, ())
             entry.child.probe.want(user, node="")
         if not entry.users:
@@ -375,10 +377,12 @@ class Children:
             metrics=self._metrics,
         )
         watches.want(user="nodes", streams=[NODES])
+        enqueue = functools.partial(self._on_state, key)
+        pods = PodCache(gateway, self._clock, self._metrics, enqueue)
         authors = Authors(gateway, self._clock, self._metrics)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
-        daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
+        daemon_sets = DaemonSets(gateway.unfenced, self._clock, enqueue)
         pool = PoolConfigMap(gateway, self._clock, self._on_pool_change)
         probe = ClusterProbe(gateway.unfenced, self._clock, watches)
         is_own_cluster = key == OWN_CLUSTER
-        return Child(gateway, watches, nodes_synced, authors, daemon_sets, pool, probe, is_own_cluster)
+        return Child(gateway, watches, nodes_synced, pods, authors, daemon_sets, pool, probe, is_own_cluster)

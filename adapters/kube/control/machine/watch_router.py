@@ -14,7 +14,6 @@ from fivespot.adapters.kube.control.streams import (
     CAPI_MACHINES,
     CLUSTERS,
     MACHINES,
-    NODES,
     dependent_stream,
     provider_stream,
     streams_of,
@@ -294,9 +293,6 @@ class WatchRouter:
         _namespace, object_name = of
         if stream == AGENT_CONFIGS:
             names = {object_name.removeprefix(AGENT_CONFIG_PREFIX)}
-        elif stream != NODES:
-            # The stream has the pods of one Node. Its field selector ends with `=` and that Node's name.
-            names = {(stream.fields or "").rpartition("=")[2]}
         else:
             self.pool_news.set()
             views = [found.value for found in (old, new) if isinstance(found, Present)]

@@ -10,10 +10,11 @@ import attrs
 import pytest
 
 from fivespot.adapters.kube.control.machine.children import Child, ChildKey, Children
-from fivespot.adapters.kube.control.streams import NODES, pods_stream
+from fivespot.adapters.kube.control.streams import NODES
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import WatchSpec
 from fivespot.core.decision.knowledge import Present, Unknown
+from fivespot.core.reconcile.pod_need import PodNeed
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, CutStream, Hold
 from tests.support.site.scenario import LONGEST_PAUSE, HandClock, gateway_to, run
@@ -187,7 +188,7 @@ def test_pods_of_a_node_requeue_only_their_machine() -> None:
     async def scenario() -> None:
         async with world() as here:
             child = await here.connected("ns/a", "ns/b")
-            child.watches.want("ns/a", [pods_stream(DESK)])
+            child.pods.want("ns/a", DESK, PodNeed.DRAIN)
             assert (await here.told.get())[1] == {"ns/a"}
 
     run(scenario())
@@ -198,10 +199,10 @@ def test_machine_that_leaves_a_child_stops_its_pod_watch() -> None:
     async def scenario() -> None:
         async with world() as here:
             child = await here.connected("ns/a", "ns/b")
-            child.watches.want("ns/a", [pods_stream(DESK)])
+            child.pods.want("ns/a", DESK, PodNeed.DRAIN)
             await here.told.get()
             here.children.want("ns/a", None)
-            assert child.watches.reflector(pods_stream(DESK)) is None
+            assert child.pods.pods(DESK) is None
             assert here.children.get(GRID) is child
 
     run(scenario())
