@@ -29,7 +29,7 @@ class Way[C: ReconcileContext]:
         recorded_node: returns the Node of a machine, as far as it is known without Cluster API's objects.
         shows_loan: returns whether the Node itself shows that the host is lent, even if status is lost.
         needs_pods: returns whether the pods of the Node have to be listed now.
-        is_idle: returns whether no drain waits for these pods, so that their watch is not urgent.
+        is_idle: returns whether no drain waits for these pods, so that their list is not urgent.
         plan_for: returns the plan, or a decision if something has to be stored before anything else happens.
         tends_node: returns whether the machine may do the upkeep of its Node now.
         findings_of: returns what the status report needs beside the plan.

@@ -6,6 +6,7 @@ from fivespot.core.decision.lending import is_reclaimed, owner_waits
 from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.ways import way_of
+from fivespot.core.reconcile.urgency import is_host_stopping
 
 
 class PodNeed(IntEnum):
@@ -16,7 +17,7 @@ class PodNeed(IntEnum):
     DRAIN = 1
     """The pods have to leave, and nobody waits for that."""
     STOP = 2
-    """The owner waits: for the host, or for its memory."""
+    """The owner waits for the host or for its memory, or the host waits to sleep."""
     RECLAIM = 3
     """A reclaim has just begun. Its Node may be gone in a moment."""
 
@@ -43,4 +44,5 @@ def pod_need(machine: MachineView, node: NodeView, *, head_start_is_over: bool) 
         return PodNeed.STOP
     if is_reclaimed(machine, node):
         return PodNeed.RECLAIM
-    return PodNeed.STOP if owner_waits(machine, node) or asks_to_end_pods(node) else PodNeed.DRAIN
+    cannot_wait = owner_waits(machine, node) or asks_to_end_pods(node) or is_host_stopping(node)
+    return PodNeed.STOP if cannot_wait else PodNeed.DRAIN

@@ -53,7 +53,7 @@ def urgency_of(
         return Urgency.NOW
     if status.shutdown is not None or machine.metadata.deleting:
         return Urgency.REMOVAL
-    if has_host and (_may_have_to_leave(machine, provider) or _host_is_stopping(node)):
+    if has_host and (_may_have_to_leave(machine, provider) or is_host_stopping(node)):
         return Urgency.REMOVAL
     # If the CAPI Machine exists and the status does not say so yet, only a status write is left to do. No
     # host waits for that write, so it is routine.
@@ -61,7 +61,7 @@ def urgency_of(
     return Urgency.CHANGE if changed and not only_status_lags else Urgency.ROUTINE
 
 
-def _host_is_stopping(node: NodeView | None) -> bool:
+def is_host_stopping(node: NodeView | None) -> bool:
     """Whether the Node is still Ready, but its agent says that the host is about to sleep or shut down."""
     return node is not None and node.ready and announces_stop(node)
 
