@@ -119,9 +119,10 @@ def test_marks_and_events_delay_no_deletion(fault, breaks: str) -> None:
 @pytest.mark.quick(0)
 @pytest.mark.parametrize(
     ("write_seconds", "take_back", "seconds_between_hosts"),
-    [(0.1, _reclaim, 0), (0.3, _kill, 0), (0.3, _reclaim, 0.1)],
+    [(0.1, _reclaim, 0), (0.3, _kill, 0.001), (0.3, _reclaim, 0.1)],
 )
 def test_marks_of_a_floor_keep_pace_with_deletions(write_seconds, take_back, seconds_between_hosts) -> None:
+    # Timers of the same instant fire in any order, so without a pause a host may be marked out of turn.
     # A late mark lets the deletion go first (ADR/0055). Only a slower deletion is still in flight by then.
     breaks = "marked pods" if write_seconds < 0.25 else ""
 

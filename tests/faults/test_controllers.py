@@ -415,6 +415,7 @@ def test_every_watch_of_the_controller_has_fault_tests() -> None:
             await here.until_phase("ShuttingDown")
             await until_open(here.child, "pods")
             open_now = {what.resource for what in (*here.management.streams, *here.child.streams)}
-            assert open_now == {watched.plural for watched in WATCHED} - {"leases"}
+            # test_pod_watch.py has the faults of the pods' watch.
+            assert open_now == {"pods", *(watched.plural for watched in WATCHED)} - {"leases"}
 
     run(scenario())

@@ -159,7 +159,6 @@ def test_object_with_invalid_metadata_affects_no_other(
         ("K0sWorkerConfig", {"metadata": {"annotations": [7]}}),
         ("RemoteMachine", {"metadata": {"generation": "one"}}),
         ("Node", {"metadata": {"annotations": {"a": 7}}}),
-        ("Pod", {"metadata": {"deletionTimestamp": 7}}),
     ],
 )
 def test_unreadable_object_is_unknown_until_it_is_corrected(

@@ -6,6 +6,7 @@ import pytest
 
 from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.control.machine.pods.state import Listed, PodsByNode
+from fivespot.core.decision.knowledge import Present, Unknown
 from tests.support.sizes import seeds
 
 FOLLOWED = ("a", "b", "c")
@@ -100,6 +101,15 @@ def test_change_that_no_decision_reads_is_no_change():
     state = listed(pod("job"))
     assert state.apply_event(WatchEvent("MODIFIED", pod("job", version=11))) is None
     assert state.apply_event(WatchEvent("MODIFIED", pod("job", version=12, phase="Failed"))) == "a"
+
+
+def test_unreadable_pod_is_unknown_until_it_is_corrected():
+    wrong = pod("job")
+    wrong["metadata"]["deletionTimestamp"] = 7
+    state = listed(wrong, pod("other"))
+    assert [type(it) for it in state.pods("a")] == [Unknown, Present]
+    state.apply_event(WatchEvent("MODIFIED", pod("job", version=11)))
+    assert list(phases(state)) == ["job", "other"]
 
 
 def test_closed_node_keeps_failed_pods_and_no_succeeded_ones():
