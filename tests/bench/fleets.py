@@ -4,9 +4,10 @@ import asyncio
 import base64
 import os
 import signal
+import subprocess
 import sys
 import time
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -20,7 +21,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, SECRETS, Object, Resource
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.times.instant import format_instant
-from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, Process
+from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, Process
 from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
@@ -47,6 +48,9 @@ _IDLE = 0.03
 """Seconds of processor time that an idle process uses in half a second."""
 _ANNOUNCED = timedelta(seconds=20)
 _AS_IN_THE_IMAGE = {"MALLOC_MMAP_THRESHOLD_": "131072"}
+_STEADY = {"FIVESPOT_UNSTEADY_WINDOW": "0s"}
+"""The benchmarks change an answer far more often than any schedule."""
+_QUIET = ("--log-level", "warning")
 WINDOW = {"windows": [{"days": ["mon-sun"], "start": "20:00", "end": "22:00"}]}
 
 
@@ -220,6 +224,19 @@ def in_phase(phase: str, count: int) -> Callable[[Mapping[str, float]], bool]:
     return lambda metrics: metrics.get(name) == count and queue_is_empty(metrics)
 
 
+def all_passed(machines: int) -> Callable[[Mapping[str, float]], bool]:
+    """Return the condition that a new controller has reconciled this many machines, and none waits."""
+
+    def done(metrics: Mapping[str, float]) -> bool:
+        # A pass that only waits for a list has another result.
+        passes = (
+            v for k, v in metrics.items() if k.startswith("fivespot_reconciliations_total") and '"ok"' in k
+        )
+        return sum(passes) >= machines and queue_is_empty(metrics)
+
+    return done
+
+
 @attrs.frozen
 class Running:
     """A controller process, and its metrics."""
@@ -240,6 +257,10 @@ class Running:
             if ":" in line
         )
         return tuple(int(lines[name].split()[0]) / 1024 for name in ("VmRSS", "VmHWM"))  # type: ignore[return-value]
+
+    def memory_text(self) -> str:
+        now, most = self.memory()
+        return f"memory {now:.0f} MB, at most {most:.0f} MB"
 
     def cpu(self) -> float:
         """Return the seconds of processor time so far."""
@@ -295,30 +316,51 @@ class Running:
 @contextmanager
 def controller(plane: ControlPlane, folder: Path, *options: str, **environment: str) -> Iterator[Running]:
     """Run the machine controller as a process."""
-    line = ("controller", "run", "--allow-local-child")
-    # The benchmarks change an answer far more often than any schedule.
-    environment = {"FIVESPOT_UNSTEADY_WINDOW": "0s", **environment}
-    with _running(plane, folder, CONTROLLER, *line, *options, **environment) as found:
+    line = ("controller", "run", "--allow-local-child", *_QUIET)
+    environment = _STEADY | environment
+    with _running(plane, folder, CONTROLLER, ADMINS, *line, *options, **environment) as found:
         yield found
+
+
+@contextmanager
+def shipped_controller(plane: ControlPlane, folder: Path, account: str, checkout: Path) -> Iterator[Running]:
+    """Run the controller of a checkout without options, and with only the roles of its account."""
+    environment = _STEADY | {"PYTHONPATH": str(checkout / "src")}
+    with _running(plane, folder, account, (), "controller", "run", **environment) as found:
+        yield found
+
+
+def unpacked(commit: str, folder: Path) -> Path:
+    """Return a new folder with the files of a commit."""
+    folder.mkdir()
+    archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
+    subprocess.run(["tar", "-x"], input=archive, cwd=folder, check=True)
+    # Without these links, the editable installation would supply this checkout's packages.
+    for package in ("adapters", "agent", "cli", "core"):
+        if not (link := folder / "src/fivespot" / package).exists():
+            link.symlink_to(folder / package)
+    return folder
 
 
 @contextmanager
 def provider(plane: ControlPlane, folder: Path, *options: str) -> Iterator[Running]:
     """Run the controller of the schedules as a process."""
-    with _running(plane, folder, PROVIDER, "provider", "run", "time-based", *options) as found:
+    with _running(
+        plane, folder, PROVIDER, ADMINS, "provider", "run", "time-based", *_QUIET, *options
+    ) as found:
         yield found
 
 
 @contextmanager
 def _running(
-    plane: ControlPlane, folder: Path, user: str, *command: str, **environment: str
+    plane: ControlPlane, folder: Path, user: str, groups: Sequence[str], *command: str, **environment: str
 ) -> Iterator[Running]:
     (port,) = free_ports(1)
     line = [
-        *(sys.executable, "-m", "fivespot", *command, "--kubeconfig", str(plane.kubeconfig(user, ADMINS))),
-        *("--metrics-port", str(port), "--bind-address", "127.0.0.1", "--log-level", "warning"),
+        *(sys.executable, "-m", "fivespot", *command, "--kubeconfig", str(plane.kubeconfig(user, groups))),
+        *("--metrics-port", str(port), "--bind-address", "127.0.0.1"),
     ]
-    log = folder / f"{user.partition(':')[2]}.log"
+    log = folder / f"{user.rpartition(':')[2]}.log"
     running = Running(Process(line, log, _AS_IN_THE_IMAGE | environment), port)
     running.process.start()
     try:

@@ -13,7 +13,7 @@ import signal
 import statistics
 import time
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -56,23 +56,15 @@ async def _with_gateway(plane: ControlPlane, work: Callable[[Gateway], Awaitable
         await work(gateway)
 
 
-def _all_passed(metrics: Mapping[str, float], machines: int = FLEET.machines) -> bool:
-    # A pass that only waits for a list has another result.
-    passes = sum(
-        v for k, v in metrics.items() if k.startswith("fivespot_reconciliations_total") and '"ok"' in k
-    )
-    return passes >= machines and fleets.queue_is_empty(metrics)
-
-
 def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLEET.machines) -> None:
     """Return the time from start to the last reconcile, and memory, CPU and requests of the idle process."""
     before = len(_requests(plane))
     with fleets.controller(plane, folder, "--no-leader-elect") as running:
         begun = time.monotonic()
-        running.wait(lambda metrics: _all_passed(metrics, machines), 1800)
+        running.wait(fleets.all_passed(machines), 1800)
         running.at_rest()
         took, writes = time.monotonic() - begun, [it for it in _requests(plane)[before:] if it[0] in _WRITES]
-        print(f"{what}: start to rest {took:.1f} s, CPU {running.cpu():.1f} s, {_memory(running)}")
+        print(f"{what}: start to rest {took:.1f} s, CPU {running.cpu():.1f} s, {running.memory_text()}")
         assert not Counter(writes)
         if not machines:
             return
@@ -83,7 +75,7 @@ def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLE
         print(
             f"{what}: at rest for {REST_SECONDS} s: {len(found)} requests answered, "
             f"{running.passes() - passes:.0f} passes, "
-            f"CPU {100 * used:.2f} %, {_memory(running)}"
+            f"CPU {100 * used:.2f} %, {running.memory_text()}"
         )
         # The end of a watch is followed by a new one. Neither is polling.
         assert not Counter(request for request in found if request[0] != "watch")
@@ -93,11 +85,6 @@ def _finish_writes(running: Running) -> None:
     """The dry runs of the specs, and then the pool, follow the last change of a phase."""
     running.at_rest(1800)
     time.sleep(fleets.POOL_SECONDS)
-
-
-def _memory(running: Running) -> str:
-    now, most = running.memory()
-    return f"memory {now:.0f} MB, at most {most:.0f} MB"
 
 
 def _requests(plane: ControlPlane) -> list[tuple[str, str]]:
@@ -116,15 +103,15 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
         writes = sum(verb != "watch" for verb, _ in _requests(plane))
         print(
             f"first seen: {took:.0f} s for about {writes} requests, CPU {running.cpu():.0f} s, "
-            f"{_memory(running)}"
+            f"{running.memory_text()}"
         )
         _finish_writes(running)
     _restarted(plane, tmp_path, "all inactive")
     with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
-        running.wait(_all_passed)
+        running.wait(fleets.all_passed(FLEET.machines))
         asyncio.run(_with_gateway(plane, lambda gateway: _say_all(gateway, FLEET, active=True)))
         took = running.wait(fleets.in_phase("Pending", FLEET.machines), 1800)
-        print(f"opened: {took:.0f} s to {FLEET.machines} Machines, {_memory(running)}")
+        print(f"opened: {took:.0f} s to {FLEET.machines} Machines, {running.memory_text()}")
         _finish_writes(running)
     _restarted(plane, tmp_path, "all with Machines and hosts")
 
@@ -152,7 +139,7 @@ def test_machines_with_their_nodes(
             running.wait(fleets.in_phase("Active", machines), 1800)
             running.at_rest(1800)
             fleets.await_pool(plane, machines)
-            print(f"{machines} active, with their Nodes: {_memory(running)}")
+            print(f"{machines} active, with their Nodes: {running.memory_text()}")
             print(f"{fleets.pool_writes(plane)} writes of the pool (target for 1,000 hosts: 20)")
         _restarted(plane, tmp_path, f"{machines} active, with Machines, hosts and Nodes", machines)
         plane.send_signal("kube-controller-manager", signal.SIGCONT)
@@ -211,7 +198,7 @@ def test_one_provider_flips_for_a_thousand_machines(plane: ControlPlane, tmp_pat
             await Gateway.connect(kubeconfig=plane.admin_kubeconfig) as gateway,
             crowds.followed(gateway, CROWD_NAMESPACE, CROWD) as crowd,
         ):
-            await asyncio.to_thread(running.wait, _all_passed, 1800)
+            await asyncio.to_thread(running.wait, fleets.all_passed(FLEET.machines), 1800)
             before = running.metrics()[INACTIVE]
             await crowds.populate(gateway, plane, CROWD_NAMESPACE, CROWD)
             await asyncio.to_thread(
