@@ -6,6 +6,7 @@ pods: it renews no Lease, and repeats no status.
 """
 
 import asyncio
+from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -31,8 +32,8 @@ POD_STOP_SECONDS = 2
 _CLOCK = SystemClock()
 
 
-def agents(gateway: Gateway) -> Iterator[Job]:
-    """Yield the jobs of the agents of all Nodes. Their owners are always away."""
+def agents(gateway: Gateway, heartbeats: Counter[str]) -> Iterator[Job]:
+    """Yield the jobs of the agents of all Nodes. Their owners are always away. Count each one's writes."""
     queue: WorkQueue[str] = WorkQueue(_CLOCK)
     renew_at: dict[str, float] = {}
     nodes = Reflector(
@@ -63,6 +64,7 @@ def agents(gateway: Gateway) -> Iterator[Job]:
             renew_at[name] = _CLOCK.monotonic() + RENEW_AFTER
             queue.add_at(name, renew_at[name])
             nodes.feed(written)
+            heartbeats[name] += 1
 
     yield nodes.run()
     yield configs.run()

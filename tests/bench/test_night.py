@@ -62,10 +62,11 @@ class Site:
     thread: InThread = attrs.field(init=False)
     admin: Gateway = attrs.field(init=False)
     names: list[str] = attrs.field(factory=list)
+    heartbeats: Counter[str] = attrs.field(factory=Counter)
 
     def stand_ins(self, admin: Gateway, of_hosts: Gateway) -> Iterator[Job]:
         self.admin = admin
-        yield from hosts.agents(of_hosts)
+        yield from hosts.agents(of_hosts, self.heartbeats)
         yield from hosts.kubelets(of_hosts, BORROWER)
 
     def add_hosts(self, number: int) -> None:
@@ -94,8 +95,10 @@ class Site:
 
     def rest(self, name: str, running: Running, *, lent: bool) -> None:
         """Measure a rest, and then check the Nodes, the machines and the pods."""
+        self.heartbeats.clear()
         with stage(name, running, self.audit):
             time.sleep(REST_SECONDS)
+        print(f"    the agents wrote {self.heartbeats.copy().total()} heartbeats")
         everywhere = len(self.names)
         nodes = self.listed(NODES, label_selector=CONSENT_LABEL)
         wanted = plain_desks.LENT if lent else plain_desks.CLOSED
