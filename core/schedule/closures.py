@@ -5,7 +5,7 @@ The result does not depend on today's date, so a timetable stays one after its l
 
 import enum
 from collections.abc import Iterator
-from itertools import islice, pairwise
+from itertools import pairwise
 from typing import Final
 
 import attrs
@@ -33,18 +33,17 @@ def closures_of(spec: TimeBasedSpec, *, is_inverted: bool = False) -> Closes:
     """Return what a schedule closes while it is enabled. `is_inverted` says that it is below a `not`."""
     line = compile_local_timeline(attrs.evolve(spec, enabled=True))
     start = _first_day(spec) * DAY_SECONDS - 2 * WEEK_SECONDS
-    edges = [*islice(_edges(line, start), _MAX_EDGES)]
-    # An endless span before the first edge or after the last counts as at least a week.
-    bounds = [start - WEEK_SECONDS, *edges] if line.before(start) is None else edges
-    if len(edges) < _MAX_EDGES:
-        bounds = [*bounds, max([start, *edges]) + WEEK_SECONDS]
-    spans = [(line.state(first) != is_inverted, after - first) for first, after in pairwise(bounds)]
-    closed = [seconds for is_lent, seconds in spans if not is_lent]
-    if not closed:
+    closes = False
+    lends_for_days = False
+    for first, after in pairwise(_bounds(line, start)):
+        if line.state(first) != is_inverted:
+            lends_for_days |= 2 * (after - first) > WEEK_SECONDS
+        elif after - first < DAY_SECONDS:
+            return Closes.HOURS
+        else:
+            closes = True
+    if not closes:
         return Closes.NOTHING
-    if min(closed) < DAY_SECONDS:
-        return Closes.HOURS
-    lends_for_days = any(is_lent and 2 * seconds > WEEK_SECONDS for is_lent, seconds in spans)
     return Closes.SOME_DAYS if lends_for_days else Closes.MOST_DAYS
 
 
@@ -54,8 +53,15 @@ def _first_day(spec: TimeBasedSpec) -> int:
     return min((days_of(text).first for text in dates), default=0)
 
 
-def _edges(line: Line, start: int) -> Iterator[int]:
-    edge = line.after(start)
-    while edge is not None:
+def _bounds(line: Line, start: int) -> Iterator[int]:
+    """Yield the edges after `start`. An endless span at either end counts as at least a week."""
+    if line.before(start) is None:
+        yield start - WEEK_SECONDS
+    last = start
+    for _ in range(_MAX_EDGES):
+        edge = line.after(last)
+        if edge is None:
+            yield last + WEEK_SECONDS
+            return
         yield edge
-        edge = line.after(edge)
+        last = edge

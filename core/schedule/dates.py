@@ -6,23 +6,24 @@ A day number is not an instant. Day `n` is the local seconds `n * 86400` to `(n 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date
-
-from attrs import frozen
+from typing import NamedTuple
 
 from fivespot.core.schedule.line import DAY_SECONDS
 
 _EPOCH = date(1970, 1, 1).toordinal()
 
 
-@frozen(order=True)
-class Days:
-    """The days `first` to `last`, both included, as day numbers."""
+class Days(NamedTuple):
+    """The days `first` to `last`, both included, as day numbers.
+
+    It is a tuple, because a timetable has hundreds to sort, and attrs compares slowly.
+    """
 
     first: int
     last: int
 
     @property
-    def count(self) -> int:
+    def length(self) -> int:
         """The number of days."""
         return self.last - self.first + 1
 

@@ -33,7 +33,7 @@ def days_with_own_windows(spec: ScheduleSpec) -> Iterator[tuple[Days, DateOverri
             # A longer entry that overlaps a holiday contains its first or its last day.
             for day in (holiday.first, holiday.last):
                 index = index_containing(entries, day)
-                if index is not None and holiday.count < entries[index].count:
+                if index is not None and holiday.length < entries[index].length:
                     shorter_holidays[index].append(holiday)
     for index, entry in enumerate(entries):
         for days in without_days(entry, shorter_holidays.get(index, ())):

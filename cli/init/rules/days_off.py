@@ -24,7 +24,7 @@ def read_days_off(texts: Iterable[str]) -> list[str]:
     except InvalidSpec as error:
         raise InvalidSpec("", error.value, _FORMS if isinstance(error.value, str) else error.remedy) from None
     for entry in entries:
-        if days_of(entry).count > _DAYS_OF_YEAR:
+        if days_of(entry).length > _DAYS_OF_YEAR:
             remedy = "it is longer than a year, so a year may be mistyped; correct it, or split the range"
             raise InvalidSpec("", entry, remedy)
     return entries
@@ -46,7 +46,7 @@ def days_off_notes(entries: Sequence[str], now: datetime) -> Iterator[Remark]:
     def described(entry: str) -> str:
         if entry.rpartition("/")[2] < now.date().isoformat():
             return f"{entry} (past)"
-        return f"{entry} ({days_of(entry).count} days)" if "/" in entry else entry
+        return f"{entry} ({days_of(entry).length} days)" if "/" in entry else entry
 
     if entries:
         listed = join_in_order([*map(described, entries)], MAX_NAMES_PER_NOTE)
