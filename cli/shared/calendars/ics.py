@@ -158,7 +158,7 @@ def event_file(
         name=one_line(path.name),
         label=one_line(str(path)),
         digest=f"sha256:{hashlib.sha256(export.body).hexdigest()}",
-        occurrences=tuple(sorted(occurrence for _, occurrence in found)),
+        occurrences=tuple(occurrence for _, occurrence in found),
         names_outside_range=_labels_without_occurrence(source.labels, {place for place, _ in found}),
         unread_part_warnings=unread_part_warnings,
         zone=zone,

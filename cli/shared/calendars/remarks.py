@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from datetime import datetime
+from itertools import chain
 from typing import Final
 
 import attrs
@@ -60,9 +61,9 @@ def event_remarks(
 
 def event_warnings(selection: Selection, calendar: EventCalendar, margins: Margins) -> Iterator[Remark]:
     """Yield a warning wherever the schedule may lack a time that the author of a file meant."""
-    of_all_locations = attrs.evolve(selection, location=None)
     if selection.events:
-        yield from empty_year_warnings(attrs.evolve(calendar, events=of_all_locations.events))
+        of_all_locations = tuple(chain.from_iterable(file.events for file in selection.files))
+        yield from empty_year_warnings(attrs.evolve(calendar, events=of_all_locations))
     if names := selection.names_without_length:
         effect = "last only for --before and --after" if margins else "are left out"
         text = f"events without a length {effect}: {', '.join(names)}"

@@ -4,7 +4,7 @@ Each file is read by itself, so its encoding, its zones and its exceptions to a 
 location is chosen among occurrences, because one class of a series can move to another room.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from zoneinfo import ZoneInfo
 
@@ -13,6 +13,7 @@ import attrs
 from fivespot.cli.shared.calendars.rules.events import CalendarEvent
 from fivespot.cli.shared.calendars.rules.locations import counts_for
 from fivespot.core.library.intervals import Interval
+from fivespot.core.library.statements import grouped
 from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import one_line
 
@@ -46,7 +47,7 @@ class Occurrence:
 
 @attrs.frozen(kw_only=True)
 class EventFile:
-    """The occurrences of a file in a range of days.
+    """The occurrences of a file in a range of days, in no order.
 
     Attributes:
         name: the name of the file, without its folder.
@@ -74,7 +75,23 @@ class EventFile:
     @property
     def locations(self) -> set[str]:
         """The locations that its occurrences name."""
-        return {location for occurrence in self.occurrences for location in occurrence.locations}
+        return {location for locations in self._by_locations for location in locations}
+
+    @cached_property
+    def events(self) -> tuple[CalendarEvent, ...]:
+        """The events of all locations that take time, in no order."""
+        return tuple(each.event for each in self.occurrences if each.takes_time)
+
+    def occurrences_at(self, location: str | None) -> Iterator[Occurrence]:
+        """Yield the occurrences that count for a room, in no order; all of them for None."""
+        for locations, occurrences in self._by_locations.items():
+            if location is None or counts_for(location, locations):
+                yield from occurrences
+
+    @cached_property
+    def _by_locations(self) -> Mapping[tuple[str, ...], Sequence[Occurrence]]:
+        # `calendar --check` asks one export for each room of a campus.
+        return grouped(self.occurrences, lambda each: each.locations)
 
 
 def recorded_name(file_names: Iterable[str]) -> str:
@@ -119,7 +136,7 @@ class Selection:
 
     @cached_property
     def _occurrences(self) -> list[Occurrence]:
-        return sorted(each for file in self.files for each in file.occurrences if self.has(each))
+        return sorted(each for file in self.files for each in file.occurrences_at(self.location))
 
     @property
     def events(self) -> tuple[CalendarEvent, ...]:
