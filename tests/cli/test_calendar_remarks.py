@@ -94,6 +94,12 @@ def test_years_without_events_are_named_also_by_check(tmp_path: Path) -> None:
         assert (ended.status, "in 2026, 2028, 2029," in ended.remark("YearWithoutEvents").text) == (0, True)
 
 
+def test_event_of_another_room_covers_its_year(tmp_path: Path) -> None:
+    body = event("DTSTART:20270601 LOCATION:G12") + event("DTSTART:20280601 LOCATION:G14", "Exam")
+    done = convert(tmp_path, body, *ZONE, "--location", "G12", years="2027-2029")
+    assert "no event begins in 2029," in done.remark("YearWithoutEvents").text
+
+
 @pytest.mark.parametrize("lines", ["DTSTART:20270301T000000", f"{HOUR} STATUS:CANCELLED"])
 def test_error_names_the_events_if_none_is_left(tmp_path: Path, lines: str) -> None:
     done = convert(tmp_path, event(lines), *ZONE)
