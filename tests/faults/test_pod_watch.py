@@ -7,7 +7,7 @@ import pytest
 from tests.crashes.stories import up
 from tests.faults.ways_out import WAYS_OUT, lend
 from tests.support.faultyapi import FakeApi
-from tests.support.faultyapi.faults import Answer, CutStream, Delay, ErrorEvent, Hold, MuteStream
+from tests.support.faultyapi.faults import Answer, CutStream, Delay, ErrorEvent, Hold, MuteStream, RawBytes
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.plain_node import PlainNode
 from tests.support.site.scenario import DESK
@@ -36,6 +36,18 @@ async def _closed(here: Lab, count: int = 6) -> list[PlainNode]:
     await here.rest(10)
     assert {here.phase(node.name) for node in nodes} == {"Disabled"}
     return nodes
+
+
+async def _beside_a_held_drain(here: Lab) -> None:
+    """Lend the usual host. The watch already runs, for another one whose pod a budget protects."""
+    here.add_machine("held", nodeDrainTimeout="1h")
+    await here.start_controller()
+    await up(here, reclaim={})
+    await here.until_phase("Active", name="held")
+    here.budget("protected", 0)
+    here.add_pod("protected", "held", labels={"app": "protected"})
+    here.edit("held", enabled=False)
+    await here.rest(20)
 
 
 def _arrive(nodes: list[PlainNode]) -> None:
@@ -104,17 +116,21 @@ async def test_pods_that_arrive_during_the_lists_after_a_410_are_found(here: Lab
     assert _left(nodes) == []
 
 
-@closed_nodes
 @story_of_a_lab
-async def test_pod_is_noticed_while_its_node_waits_to_be_listed_again(here: Lab) -> None:
-    nodes, server = await _closed(here), here.management
-    server.faults.add(Delay(0), verb="list", resource="pods")
-    server.faults.add(Delay(20), verb="list", resource="pods", times=None)
-    server.faults.on_streams(EXPIRED, resource="pods")
-    await here.rest(1)
-    _arrive(nodes)
-    await here.rest(0.1)
-    assert _left(nodes) == []
+async def test_drain_does_not_end_while_its_node_waits_for_a_list(here: Lab) -> None:
+    await _beside_a_held_drain(here)
+    here.add_pod("known", DESK, labels={"app": "protected"})
+    here.edit(enabled=False)
+    await here.rest(5)
+    here.child.faults.add(Delay(0), verb="list", resource="pods", times=2)  # the check and the other Node
+    here.child.faults.add(Delay(20), verb="list", resource="pods")
+    here.child.faults.on_streams(CutStream(), resource="pods")
+    here.add_pod("late", DESK, labels={"app": "protected"})
+    here.child.compact()
+    await here.rest(3)
+    here.child.world.store.remove("pods", ("default", "known"))
+    await here.rest(60)
+    assert here.phase() == "ShuttingDown"
 
 
 @closed_nodes
@@ -178,15 +194,8 @@ async def test_pods_that_arrive_during_a_hang_are_found_when_the_watch_times_out
 
 @story_of_a_lab
 async def test_hung_watch_delays_no_later_drain(here: Lab) -> None:
-    here.add_machine("held", nodeDrainTimeout="1h")
-    await here.start_controller()
-    await up(here)
-    await here.until_phase("Active", name="held")
-    here.budget("protected", 0)
-    here.add_pod("protected", "held", labels={"app": "protected"})
+    await _beside_a_held_drain(here)
     here.add_pod("batch", DESK)
-    here.edit("held", enabled=False)
-    await here.rest(20)
     here.child.faults.on_streams(MuteStream(asyncio.Event()), resource="pods")
     here.edit(enabled=False)
     await here.rest(40)
@@ -205,6 +214,53 @@ async def test_forbidden_watch_is_reported_for_each_node_until_it_works(here: La
     refusing.remove()
     await here.rest(3)
     assert (_left(nodes), {here.condition("AsWanted", it.name)["status"] for it in nodes}) == ([], {"True"})
+
+
+@pytest.mark.parametrize("is_draining", [False, True], ids=["lent", "draining"])
+@pytest.mark.parametrize("way_out", ["reclaim", "kill switch"])
+@story_of_a_lab
+async def test_forbidden_watch_delays_no_owner(here: Lab, way_out: str, is_draining: bool) -> None:
+    await _beside_a_held_drain(here)
+    here.add_pod("web", DESK, labels={"app": "protected"})
+    here.edit(enabled=not is_draining)
+    here.child.faults.add(Answer(403, "Forbidden"), verb="watch", resource="pods", times=None)
+    here.child.faults.on_streams(CutStream(), resource="pods")
+    await here.rest(40)
+    WAYS_OUT[way_out](here)
+    await here.rest(0.5)
+    assert _requests(here.child, "delete") == 1
+
+
+@closed_nodes
+@story_of_a_lab
+async def test_unreadable_event_about_another_pod_is_passed(here: Lab) -> None:
+    nodes, server = await _closed(here), here.management
+    server.faults.add(
+        RawBytes(b"{]\n"), MuteStream(asyncio.Event()), verb="watch", resource="pods", times=None
+    )
+    server.faults.on_streams(RawBytes(b"{]\n"), resource="pods")
+    _arrive(nodes)
+    await here.rest(5)
+    assert _left(nodes) == []
+
+
+@closed_nodes
+@story_of_a_lab
+async def test_list_shows_a_restore_that_has_not_ended_the_watch(here: Lab) -> None:
+    nodes, server = await _closed(here), here.management
+    late = PlainNode(here, "late")
+    snapshot = server.snapshot()
+    for _ in range(10):
+        _arrive(nodes)
+        await here.rest(5)
+    server.faults.on_streams(MuteStream(asyncio.Event()), resource="pods")
+    server.restore(snapshot)
+    for resource in ("nodes", "scheduledmachines"):
+        server.faults.on_streams(EXPIRED, resource=resource)
+    _arrive(nodes)
+    late.add_machine(enabled=False)
+    await here.rest(5)
+    assert _left(nodes) == []
 
 
 @pytest.mark.parametrize("way_out", ["reclaim", "kill switch"])

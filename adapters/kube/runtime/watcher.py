@@ -14,7 +14,7 @@ import attrs
 
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.adapters.kube.client.errors import ApiError, Gone, NotFound, Unavailable
-from fivespot.adapters.kube.client.frames import WatchEvent
+from fivespot.adapters.kube.client.frames import BadAnswer, WatchEvent
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.runtime.retries import Retries
@@ -22,6 +22,7 @@ from fivespot.adapters.kube.runtime.watch_state import older
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
+VERSIONS_WENT_BACK: Final = "resource versions went back, as after a restore of etcd; listing again"
 LASTING: Final = (120.0, 240.0)
 """Limits of a watch's timeout in seconds. It is random, so that watches do not all end together."""
 _TIMEOUT_TOLERANCE: Final = 5.0
@@ -69,6 +70,7 @@ class Watcher:
     _interrupted: bool = attrs.field(init=False, default=False)
     _last_watch_expired: bool = attrs.field(init=False, default=False)
     """Whether the last watch ended because its version was too old, and none has been healthy since."""
+    _last_event_was_unreadable: bool = attrs.field(init=False, default=False)
 
     async def follow(self, version: str) -> WatchEnd:
         """Follow one watch from `version` until it ends."""
@@ -101,7 +103,11 @@ class Watcher:
         if made_progress or lasted_seconds >= _HEALTHY_AFTER:
             self.retries.reset_pauses()
             self._last_watch_expired = False
-        end = self._end(error)
+        is_unreadable = error is not None and isinstance(error.__cause__, BadAnswer)
+        # Each watch from this version would end at the same event. Only a list gets past it.
+        is_stuck = is_unreadable and self._last_event_was_unreadable and not got_event
+        self._last_event_was_unreadable = is_unreadable
+        end = self._end(error, is_stuck=is_stuck)
         ended_at_timeout = error is None and abs(lasted_seconds - timeout_seconds) <= _TIMEOUT_TOLERANCE
         self._interrupted = not (ended_at_timeout or end.must_list)
         return end
@@ -110,13 +116,10 @@ class Watcher:
         namespace, _, fields = self._selection
         went_back = older(await self._client.current_version(self._resource, namespace, fields), reached)
         if went_back:
-            _LOG.warning(
-                "resource versions went back, as after a restore of etcd; listing again",
-                extra={"resource": self._resource.label},
-            )
+            _LOG.warning(VERSIONS_WENT_BACK, extra={"resource": self._resource.label})
         return went_back
 
-    def _end(self, error: ApiError | None) -> WatchEnd:
+    def _end(self, error: ApiError | None, *, is_stuck: bool) -> WatchEnd:
         # After a 410, our version is too old. After a 404, a list shows whether the kind is still served.
         if isinstance(error, Gone | NotFound):
             self._on_end("gone")
@@ -128,7 +131,8 @@ class Watcher:
         if error is not None:
             self._on_end("error")
             # A later check could miss a restore, because the versions may have caught up by then.
-            return WatchEnd(self.retries.record_failure(error), must_list=_is_failed_check_for_restore(error))
+            must_list = _is_failed_check_for_restore(error) or is_stuck
+            return WatchEnd(self.retries.record_failure(error), must_list)
         self._on_end("end")
         # Back off after a normal end too: the server may close every watch at once.
         return WatchEnd(self.retries.next_pause())

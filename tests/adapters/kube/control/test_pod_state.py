@@ -63,8 +63,7 @@ class Cluster:
             node = self.chance.choice(list(self.sent))
             version, cached = self.sent.pop(node)
             result = self.state.apply_list(node, self.on(node, version), str(version), cached=cached)
-            assert result is not Listed.RESTORED
-            if result is Listed.BEHIND:
+            if result in (Listed.BEHIND, Listed.VOID):
                 self.due[node] = False
 
     def expire(self):
@@ -125,8 +124,17 @@ def test_closed_node_is_listed_again_for_a_drain():
     assert state.pods("a") is None
 
 
-@pytest.mark.parametrize(("cached", "result"), [(False, Listed.RESTORED), (True, Listed.BEHIND)])
-def test_only_a_consistent_list_before_the_watch_shows_a_restore(cached, result):
+def test_list_that_is_behind_erases_no_pod():
     state = listed()
+    state.apply_event(WatchEvent("ADDED", pod("job", version=12)))
     state.begin_list("a")
-    assert state.apply_list("a", [], "9", cached=cached) is result
+    assert (state.apply_list("a", [], "11", cached=True), list(phases(state))) == (Listed.BEHIND, ["job"])
+
+
+def test_second_try_need_not_catch_up_with_a_busy_watch():
+    state = listed()
+    for version, result in ((9, Listed.BEHIND), (10, Listed.CURRENT)):
+        state.begin_list("a")
+        assert state.apply_list("a", [], str(version), cached=False) is result
+        state.apply_event(WatchEvent("ADDED", pod(f"job-{version}", version=version + 2)))
+    assert list(phases(state)) == ["job-9", "job-10"]

@@ -3,5 +3,5 @@
 Each such Node is listed once. One watch for the whole cluster then keeps all of them current, and its events
 about other Nodes are dropped. So no Node has a connection of its own, and no other pod is kept.
 
-`cache` runs the watch, and is what the controller asks. `lists` sends the lists, and `state` merges both.
+The controller asks `cache`. That queues the `lists` and runs the `watch`, and `state` merges what they send.
 """

@@ -6,6 +6,8 @@ The watch begins at the version of the first list. Each later list runs beside i
 * Events that the list already contains are ignored when they arrive.
 * If the watch had passed the list's version before it was sent, the events in between are lost. That Node
   has to be listed again. So do all Nodes if the watch cannot resume.
+* A Node that may have missed an event gets no other until it is listed. Else it could seem empty, because its
+  known pods leave while an unknown one stays.
 """
 
 from collections.abc import Iterable
@@ -29,14 +31,14 @@ class Listed(Enum):
     STARTS_WATCH = auto()
     """The Node is current, and the watch has to begin at the list's version."""
     BEHIND = auto()
-    """The Node may have missed events."""
-    RESTORED = auto()
-    """The server's versions have gone back, as after a restore of etcd, so the watch cannot go on."""
+    """The list is older than the events that are kept for it."""
+    VOID = auto()
+    """The list was sent before `drop_version`, so it may be from before a restore of etcd."""
 
 
 @attrs.define
 class _Listing:
-    """A list in flight, and the last event about each pod since it was sent. A deleted pod is None."""
+    """The watch's version when a list was first sent, and each pod's last event since. None is a deletion."""
 
     watch_version: str | None
     events: dict[Key, tuple[str, Known[PodView] | None]] = attrs.field(factory=dict)
@@ -46,12 +48,18 @@ class _Listing:
 class _Node:
     keeps_succeeded: bool
     pods: dict[Key, Known[PodView]] | None = None
-    listed_version: str = ""
+    listed_version: str | None = None
+    """None while the Node may have missed an event."""
     listing: _Listing | None = None
 
-    def has_seen(self, version: str) -> bool:
-        """Whether the last list contains the event of this version. False if they cannot be compared."""
-        return not older(self.listed_version, version, unknown=True)
+    def takes_event(self, version: str) -> bool:
+        """Whether the Node is current, and its list lacks this event. Versions may not be comparable."""
+        return self.listed_version is not None and older(self.listed_version, version, unknown=True)
+
+    def replace(self, pods: Iterable[tuple[Key, Known[PodView]]]) -> None:
+        self.pods = {}
+        for key, pod in pods:
+            self.put(key, pod)
 
     def put(self, key: Key, pod: Known[PodView] | None) -> bool:
         """Store a pod, or remove it if it is None. Return whether that is a change."""
@@ -79,8 +87,8 @@ class PodsByNode:
             self._nodes[name] = _Node(keeps_succeeded)
         elif node.keeps_succeeded and not keeps_succeeded:
             node.keeps_succeeded = False
-            for key, pod in list((node.pods or {}).items()):
-                node.put(key, pod)
+            if node.pods is not None:
+                node.replace(node.pods.items())
 
     def forget(self, name: str) -> None:
         """Keep nothing of this Node. Without Nodes, the watch ends."""
@@ -94,34 +102,34 @@ class PodsByNode:
         return None if node is None or node.pods is None else node.pods.values()
 
     def begin_list(self, name: str) -> None:
-        """Keep the events about a Node from now on, because its list is about to be sent."""
-        self._nodes[name].listing = _Listing(self.version)
+        """Keep the events about a Node until a list of it is current. A later try need not be any newer."""
+        node = self._nodes[name]
+        node.listing = node.listing or _Listing(self.version)
 
     def apply_list(self, name: str, items: Iterable[Object], version: str, *, cached: bool) -> Listed:
         """Replace the pods of a Node by a list at `version`. If `items` raises, nothing changes.
 
-        `cached` says that the list is from the server's cache, which may lag behind.
+        `cached` says that it is from the server's cache. A list that is behind only fills an unlisted Node.
         """
         node = self._nodes[name]
-        listing = node.listing
-        if listing is None:  # `drop_version` has voided it: it may be from before a restore
-            return Listed.BEHIND
+        if (listing := node.listing) is None:
+            return Listed.VOID
         pods = [(key, read_pod(item, None)) for item in items if (key := key_of(item))]
-        node.pods = {}
-        node.listed_version = version
-        node.listing = None
-        for key, listed_pod in pods:
-            node.put(key, listed_pod)
-        for key, (event_version, pod) in listing.events.items():
-            if not node.has_seen(event_version):
-                node.put(key, pod)
+        result = Listed.CURRENT
         if self.version is None:
             self.version = self._first_version = version
-            return Listed.STARTS_WATCH
-        if listing.watch_version is not None and not cached:
-            return Listed.RESTORED if older(version, listing.watch_version) else Listed.CURRENT
-        is_behind = older(version, listing.watch_version or self._first_version, unknown=True)
-        return Listed.BEHIND if is_behind else Listed.CURRENT
+            result = Listed.STARTS_WATCH
+        elif older(version, listing.watch_version or self._first_version, unknown=cached):
+            if node.pods is None:
+                node.replace(pods)
+            return Listed.BEHIND
+        node.replace(pods)
+        node.listed_version = version
+        node.listing = None
+        for key, (event_version, pod) in listing.events.items():
+            if node.takes_event(event_version):
+                node.put(key, pod)
+        return result
 
     def apply_event(self, event: WatchEvent) -> str | None:
         """Apply a watch event. Return the name of the Node whose pods it has changed, if any."""
@@ -136,11 +144,11 @@ class PodsByNode:
         pod = None if event.type == "DELETED" else read_pod(event.object, None)
         if node.listing is not None:
             node.listing.events[key] = (version, pod)
-        return name if not node.has_seen(version) and node.put(key, pod) else None
+        return name if node.takes_event(version) and node.put(key, pod) else None
 
     def drop_version(self) -> None:
         """Note that the watch cannot resume. Each Node keeps its pods until it has been listed again."""
         self.version = None
         for node in self._nodes.values():
-            node.listed_version = ""
+            node.listed_version = None
             node.listing = None
