@@ -123,7 +123,7 @@ async def test_drain_does_not_end_while_its_node_waits_for_a_list(here: Lab) -> 
     here.edit(enabled=False)
     await here.rest(5)
     here.child.faults.add(Delay(0), verb="list", resource="pods", times=2)  # the check and the other Node
-    here.child.faults.add(Delay(20), verb="list", resource="pods")
+    here.child.faults.add(Delay(20), verb="list", resource="pods", times=None)
     here.child.faults.on_streams(CutStream(), resource="pods")
     here.add_pod("late", DESK, labels={"app": "protected"})
     here.child.compact()

@@ -1,4 +1,4 @@
-"""The cache of pods of one child cluster: which Nodes it follows, for which machines, and when it lists them."""
+"""The cache of pods of one child cluster: which Nodes it follows for which machines, and their lists."""
 
 import logging
 from collections.abc import Callable
