@@ -16,17 +16,20 @@ from pathlib import Path
 from typing import Any, Final, Self
 from urllib.parse import urlsplit
 
-from kr8s.asyncio import Api
-
 from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.config.context import Context
 from fivespot.adapters.kube.client.config.plugin import Issued
 from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.kube.client.lazy_imports import lazy_dependencies
 from fivespot.adapters.kube.client.login import run_plugin, unstopped_by_terminal
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.client.service_account import single_context
 from fivespot.adapters.network.trust import client_context, configure_trust
 from fivespot.core.texts.phrases import is_one_word
+
+# Only kr8s' requests and objects need these packages, which take 20 MB and half a second.
+with lazy_dependencies("kr8s", {"box", "cryptography", "httpx", "httpx_ws", "jsonpath"}):
+    from kr8s.asyncio import Api
 
 _LOG: Final = logging.getLogger(__name__)
 
