@@ -1,5 +1,7 @@
 """The `5spot` command: the table of its sub-commands, each a module of `fivespot.cli.commands`."""
 
+import atexit
+import gc
 import io
 import os
 import sys
@@ -20,6 +22,8 @@ lazy from fivespot.core.errors import FivespotError
 _NAME = "5spot"
 _COMPLETION = "_5SPOT_COMPLETE"
 _INTERRUPTED = 130
+_OBJECTS_OF_A_START = 150_000
+"""A little more than the imports of a command for a cluster create. About a twentieth of them is garbage."""
 
 
 def _table(**helps: str) -> dict[str, Lazy]:
@@ -121,7 +125,26 @@ def main() -> None:
     if _COMPLETION in os.environ:
         # A shell asks for tab completions. Click prints them and exits.
         cli.main(prog_name=_NAME)
+    _postpone_first_collection()
+    # Otherwise Python searches all objects for garbage while it exits, several times.
+    atexit.register(gc.freeze)
     sys.exit(run(sys.argv[1:]))
+
+
+def _postpone_first_collection() -> None:
+    """Let the garbage collector wait until the start is over: it would search the modules again and again.
+
+    The first collection restores the threshold. So a command that runs for long, or reads a large fleet,
+    needs no code of its own to free its garbage.
+    """
+    threshold = gc.get_threshold()
+
+    def restore(_phase: str, _counts: dict[str, int]) -> None:
+        gc.set_threshold(*threshold)
+        gc.callbacks.remove(restore)
+
+    gc.callbacks.append(restore)
+    gc.set_threshold(_OBJECTS_OF_A_START)
 
 
 @escaped_output()
