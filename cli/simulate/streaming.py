@@ -15,7 +15,7 @@ _PLACEHOLDER: Final = "ENTRIES-OF-MACHINES"
 def entry_text(value: Any, output: str) -> str:
     """Return one machine as `json` or `yaml`, indented for the list `machines`."""
     if output == "yaml":
-        return yaml_text([value], bulk=True)
+        return yaml_text([value])
     return json.dumps(value, indent=2, ensure_ascii=False).replace("\n", "\n    ")
 
 
@@ -27,11 +27,7 @@ def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output:
     entries = iter(entries)
     first = next(entries, "")
     frame = {**value, "machines": [_PLACEHOLDER] if first else [], **remarks_as_json(logged_remarks())}
-    text = (
-        yaml_text(frame, bulk=True)
-        if output == "yaml"
-        else f"{json.dumps(frame, indent=2, ensure_ascii=False)}\n"
-    )
+    text = yaml_text(frame) if output == "yaml" else f"{json.dumps(frame, indent=2, ensure_ascii=False)}\n"
     head, _, tail = text.partition(entry_text(_PLACEHOLDER, output))
     click.echo(head + first, nl=False)
     for entry in entries:

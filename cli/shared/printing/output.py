@@ -86,19 +86,16 @@ def echo_yaml(value: Any) -> None:
     click.echo(yaml_text(value), nl=False)
 
 
-def yaml_text(value: Any, *, bulk: bool = False) -> str:
-    """Return the text that `echo_yaml` prints.
-
-    With `bulk`, use libyaml if it is installed: it is faster, but escapes more.
-    """
-    return _yaml_writer(bulk=bulk)(value)
+def yaml_text(value: Any) -> str:
+    """Return the text that `echo_yaml` prints. Like kubectl, libyaml escapes characters above U+FFFF."""
+    return _yaml_writer()(value)
 
 
 @functools.cache
-def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
+def _yaml_writer() -> Callable[[Any], str]:
     """Return a function that dumps a value as YAML, and quotes each string that a reader could misread."""
 
-    class Dumper(yaml.CSafeDumper if bulk and yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
+    class Dumper(yaml.CSafeDumper if yaml.__with_libyaml__ else yaml.SafeDumper):  # type: ignore[misc]
         """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""
 
     # PyYAML quotes a string only if one of its resolvers takes it for another type. kubectl also reads `12e4`
