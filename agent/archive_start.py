@@ -11,7 +11,10 @@ import sys
 import zipimport
 from collections.abc import Callable
 from types import CodeType
-from typing import Final
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    import click
 
 _LAZY_CODECS: Final = ("encodings.idna", "encodings.utf_16", "encodings.utf_8_sig")
 """Python imports these at their first use, when the host may have removed them, and hides that error.
@@ -75,28 +78,47 @@ def start() -> None:
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
         name.write("5spot-agent")
     if sys.argv[1:2] == ["run"] and sys.platform == "linux":
-        _run()
+        _run_service(_import_run)
+    elif sys.argv[1:2] == ["owner-first"] and sys.platform == "linux":
+        _run_service(_import_owner_first)
     else:
         from fivespot.agent.main import main  # noqa: PLC0415 - from the pinned file
 
         main()
 
 
-def _run() -> None:
-    """Run `5spot-agent run` from the archive. It loads no other command, to save memory."""
-    _Importer.forks = True
-    import click  # noqa: PLC0415 - from the pinned file
-
+def _import_run() -> "click.Command":
     # The agent may need these three modules later. Importing them now costs 0.4 MB. A later import would
     # compile them in this process, which would then keep the compiler's memory as well.
     from fivespot.adapters.node import logind, sleep, wake_timer  # noqa: F401, PLC0415
-    from fivespot.agent import exits  # noqa: PLC0415
     from fivespot.agent.commands import run  # noqa: PLC0415
 
+    return run.command
+
+
+def _import_owner_first() -> "click.Command":
+    # `systemctl` imports this at the first loan, when the host may have replaced its Python.
+    import subprocess  # noqa: F401, PLC0415
+
+    from fivespot.agent.commands import owner_first  # noqa: PLC0415
+
+    return owner_first.command
+
+
+def _run_service(import_command: Callable[[], "click.Command"]) -> None:
+    """Run the command of a service. It loads no other command, to save memory."""
+    _Importer.forks = True
+    import click  # noqa: PLC0415 - from the pinned file
+
+    from fivespot.adapters.help import keep_words_whole  # noqa: PLC0415
+    from fivespot.agent import exits  # noqa: PLC0415
+
+    command = import_command()
     _Importer.forks = False
     for module in _LAZY_CODECS:
         importlib.import_module(module)
-    exits.execute(click.Group(commands=[run.command], context_settings=exits.SETTINGS))
+    keep_words_whole()
+    exits.execute(click.Group(commands=[command], context_settings=exits.SETTINGS))
 
 
 def _pin_archive(path: str) -> None:

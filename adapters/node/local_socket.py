@@ -16,6 +16,7 @@ import attrs
 
 from fivespot.adapters.node.files import file_mode
 
+SOCKET: Final = Path("/run/5spot/agent.sock")
 _SO_PEERGROUPS: Final = 59
 """From asm-generic/socket.h, since Linux 4.13."""
 _MOST_OPTION_BYTES: Final = 1024

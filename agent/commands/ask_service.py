@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node import local_socket
+from fivespot.adapters.node.local_socket import SOCKET
 from fivespot.adapters.node.service import UNIT_NAME
 from fivespot.adapters.node.systemd import systemctl
-from fivespot.agent.commands.status_and_request import SOCKET
 from fivespot.agent.daemon.answers import STATUS
 from fivespot.core.agent.install.service_health import ServiceHealth, ServiceState, health_in
 from fivespot.core.agent.install.units import options_in

@@ -9,6 +9,7 @@ from typing import Final
 
 import click
 
+from fivespot.adapters.node.local_socket import SOCKET
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.state_files import DAMAGE_LOG
 from fivespot.adapters.node.stop_signals import StopSignals
@@ -21,7 +22,6 @@ from fivespot.adapters.node.weights import (
     is_owner_first_in_force,
 )
 from fivespot.adapters.options import setting
-from fivespot.agent.commands.status_and_request import SOCKET
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, WANTED_NAME
 from fivespot.core.agent.resources.weights import OWNER_GROUP, PODS_GROUPS, Party, Values

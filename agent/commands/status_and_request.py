@@ -18,13 +18,12 @@ from fivespot.core.agent.owner.keeping import why_not_until
 from fivespot.core.agent.owner.status import LAST_RESORT
 from fivespot.core.errors import InvalidSpec
 
-SOCKET: Final = Path("/run/5spot/agent.sock")
 _BUSY: Final = "The agent runs, but has not answered in time. Try again, with sudo if you can."
 
 socket_option = setting(
     "--socket",
     type=click.Path(path_type=Path),
-    default=SOCKET,
+    default=local_socket.SOCKET,
     envvar="FIVESPOT_AGENT_SOCKET",
     metavar="FILE",
     help="Socket on which the running agent answers `status` and `request`.",

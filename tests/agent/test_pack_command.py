@@ -66,6 +66,16 @@ def test_archive_runs_alone_and_packs_itself(archive: Path, tmp_path: Path) -> N
     assert "Request this machine back" in shown
 
 
+@pytest.mark.parametrize("service", ["run", "owner-first"])
+def test_service_loads_no_other_command(archive: Path, service: str) -> None:
+    command = [sys.executable, "-IS", "-Ximporttime", archive, service, "-h"]
+    done = subprocess.run(command, capture_output=True, text=True, check=True)
+    imported = set(re.findall(r"\| +(\S+)$", done.stderr, re.MULTILINE))
+    assert "fivespot.agent.main" not in imported
+    assert ("fivespot.agent.daemon.wiring" in imported) is (service == "run")
+    assert ("ssl" in imported) is (service == "run")
+
+
 @pytest.mark.parametrize("file", ["-", "pipe", "."])
 def test_only_a_regular_file_is_replaced(file: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)

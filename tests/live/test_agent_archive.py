@@ -19,6 +19,7 @@ from fivespot.adapters.node.service import (
 from fivespot.core.agent.config.node_list import COPY_PATH
 from tests.agent.running import AGENT
 from tests.live.agent_installer import Installer, await_log
+from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 SYSTEM = Path("/usr/bin/python3").resolve()
@@ -186,3 +187,27 @@ def test_service_outlasts_its_python_and_its_archive(pip: Installer) -> None:
     host.run("mv", "/tmp/program", PROGRAM_PATH)
     host.run("systemctl", "restart", UNIT_NAME)
     assert host.run("readlink", f"/proc/{host.agent_pid()}/exe") == f"{SYSTEM}\n"
+
+
+@pytest.mark.ci(0)
+def test_owner_first_outlasts_its_python(pip: Installer) -> None:
+    host, unit, kubelets = pip.host, OWNER_FIRST_UNIT.name, 2**42
+    top = host.allow_controller("memory") / "kubepods.slice"
+
+    def shown(name: str, of: str) -> str:
+        return host.run("systemctl", "show", "--value", f"--property={name}", of).strip()
+
+    with other_python(host):
+        assert pip.install("java", "--owner-first") == 0
+        pid = shown("MainPID", unit)
+        assert host.run("readlink", f"/proc/{pid}/exe") == f"{OTHER}\n"
+    # Only the first pods make the service run systemctl, and write limits and their original values.
+    host.run("systemd-run", "--slice=kubepods.slice", "sleep", "600")
+    host.run("systemctl", "set-property", "--runtime", "kubepods.slice", f"MemoryMax={kubelets}")
+    (limit,) = (path for name in ("memory.max", "memory.limit_in_bytes") if (path := top / name).exists())
+    wait_until(lambda: shown("CPUWeight", "kubepods.slice") == "1", seconds=120, what="the weight", every=0.5)
+    wait_until(lambda: int(limit.read_text()) < kubelets, seconds=120, what="the limit", every=0.5)
+    assert shown("MainPID", unit) == pid
+    host.run("systemctl", "stop", unit)
+    assert (shown("ExecMainStatus", unit), int(limit.read_text())) == ("0", kubelets)
+    host.run("systemctl", "stop", "kubepods.slice")
