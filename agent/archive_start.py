@@ -97,7 +97,7 @@ def _import_run() -> "click.Command":
 
 
 def _import_owner_first() -> "click.Command":
-    # `systemctl` imports this at the first loan, when the host may have replaced its Python.
+    # `systemctl` would import this once a slice exists, when the host may have replaced its Python.
     import subprocess  # noqa: F401, PLC0415
 
     from fivespot.agent.commands import owner_first  # noqa: PLC0415

@@ -9,6 +9,7 @@ from pathlib import Path
 import attrs
 import pytest
 
+from fivespot.adapters.node.local_socket import SOCKET
 from fivespot.adapters.node.service import (
     AGENT_UNIT_PATH,
     CONFIG_PATH,
@@ -17,6 +18,7 @@ from fivespot.adapters.node.service import (
     UNIT_NAME,
 )
 from fivespot.core.agent.config.node_list import COPY_PATH
+from fivespot.core.agent.resources.own_pods import WANTED_NAME
 from tests.agent.running import AGENT
 from tests.live.agent_installer import Installer, await_log
 from tests.support.controlplane.waiting import wait_until
@@ -197,17 +199,22 @@ def test_owner_first_outlasts_its_python(pip: Installer) -> None:
     def shown(name: str, of: str) -> str:
         return host.run("systemctl", "show", "--value", f"--property={name}", of).strip()
 
+    # Without a slice, the service runs no systemctl at its start.
+    host.run("systemctl", "stop", "user.slice")
     with other_python(host):
-        assert pip.install("java", "--owner-first") == 0
+        assert pip("install").returncode == 0
         pid = shown("MainPID", unit)
         assert host.run("readlink", f"/proc/{pid}/exe") == f"{OTHER}\n"
-    # Only the first pods make the service run systemctl, and write limits and their original values.
+    # From here on, the test says what the agent would: the machine has ownerFirst.
+    host.run("systemctl", "stop", UNIT_NAME)
     host.run("systemd-run", "--slice=kubepods.slice", "sleep", "600")
     host.run("systemctl", "set-property", "--runtime", "kubepods.slice", f"MemoryMax={kubelets}")
     (limit,) = (path for name in ("memory.max", "memory.limit_in_bytes") if (path := top / name).exists())
+    assert shell(host, f"mkdir -p {SOCKET.parent}; touch {SOCKET.with_name(WANTED_NAME)}") == ""
     wait_until(lambda: shown("CPUWeight", "kubepods.slice") == "1", seconds=120, what="the weight", every=0.5)
     wait_until(lambda: int(limit.read_text()) < kubelets, seconds=120, what="the limit", every=0.5)
     assert shown("MainPID", unit) == pid
     host.run("systemctl", "stop", unit)
     assert (shown("ExecMainStatus", unit), int(limit.read_text())) == ("0", kubelets)
     host.run("systemctl", "stop", "kubepods.slice")
+    host.run("systemctl", "start", "user.slice")
