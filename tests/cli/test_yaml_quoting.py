@@ -59,7 +59,7 @@ def test_names_in_other_scripts_stay_readable():
 
 def test_our_reader_gets_hard_texts_back():
     entries = [{text: text} for text in HARD]
-    assert yaml.load(yaml_text(entries), Loader) == entries  # noqa: S506 - a safe loader
+    assert yaml.load(yaml_text(entries), Loader) == entries
 
 
 @pytest.mark.skipif(not yaml.__with_libyaml__, reason="this PyYAML has no libyaml")
