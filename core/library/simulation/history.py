@@ -173,6 +173,7 @@ class History:
     """Active hours and transitions until an end, computed once for all machines with this history."""
     _steps: list[tuple[timedelta, Transition]] = attrs.field(factory=list)
     _copied_reaction: _CachedReaction | None = None
+    _began_settled: bool = False
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
     _reactions: dict[Turn, _CachedReaction] = attrs.field(factory=dict)
 
@@ -222,7 +223,8 @@ class History:
         `fake` is the cluster now. `settled` says that only the next answer can change the machine.
         `next_answer_at` is None if it is unknown.
         """
-        self._end_episode(fake, settled=settled)
+        self._end_episode(fake, settled=self._began_settled and settled)
+        self._began_settled = settled
         self.episode_began_at = now
         _, previous_answer = self.last_answer_change
         self.last_answer_change = (previous_answer, active)
@@ -251,7 +253,8 @@ class History:
         if settled:
             self._cache_reaction(episode, fake)
         else:
-            # This episode may be unfinished or have other causes, so `begin_episode` must not copy it later.
+            # This episode may have interrupted a join, be unfinished or have other causes. So `begin_episode`
+            # must not copy it later.
             self._reactions.pop(self.last_answer_change, None)
 
     def _deduplicated(self, episode: Episode) -> Episode:

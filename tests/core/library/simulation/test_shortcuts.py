@@ -110,6 +110,15 @@ def test_copies_after_a_script_equal_their_reconciles(seed):
     )
 
 
+def test_end_of_an_interrupted_join_is_not_copied():
+    windows = [{"days": ["mon-sun"], "start": f"{hour}:00", "end": f"{hour}:01"} for hour in (12, 13)]
+    windows += [{"days": ["mon-sun"], "start": "18:00", "end": "20:00"}]
+    schedule = builders.provider("TimeBasedSpotSchedule", "nights", windows=windows)
+    checked(
+        Fleet.from_documents([schedule, builders.scheduled_machine("desk-1")]), length=timedelta(hours=12)
+    )
+
+
 @pytest.mark.quick(0)
 @pytest.mark.parametrize("way", WAYS)
 def test_field_that_is_not_listed_prevents_the_shortcut(way):
