@@ -1,7 +1,7 @@
 """Each command that reads a fleet, on desks that differ, against the same number of equal desks.
 
 The figures are ratios of processor time. The target is 1.5 for desks with their own programs. The varied
-fleet also has 100 different weeks, and each of these needs simulations of its own.
+fleet also has 100 different weeks; its target is 2.4 for `simulate` and `diff`.
 """
 
 import json

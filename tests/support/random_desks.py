@@ -58,6 +58,10 @@ CASES = (
 )
 """Each state of a fleet, and whether it lends plain Nodes."""
 _DESKS = 10
+_WEEKS = 8
+_ZONES = ("Europe/London", "America/New_York", "Australia/Lord_Howe")
+_CLOCK_CHANGES = (timedelta(days=4), timedelta(days=25), timedelta(days=32))
+"""After MONDAY: the Friday before each zone changes its clocks."""
 
 
 @attrs.frozen
@@ -90,6 +94,54 @@ def random_fleet(seed: int | str, state: str, *, plain: bool) -> RandomFleet:
         documents = [schedule, *(_in_state(chance, desk, state, start) for desk in desks)]
     start += timedelta(hours=chance.choice([0, 0, 12]))  # an export may be older than the simulation
     return RandomFleet(documents, start, _script(chance, desks, start))
+
+
+def random_fleet_with_weeks(seed: int | str, state: str, *, plain: bool, **spec: object) -> RandomFleet:
+    """Return desks for one of the CASES that differ mostly in their schedules. All have the fields `spec`."""
+    chance = random.Random(f"weeks {seed} {state} {plain}")
+    start = MONDAY + chance.choice(_CLOCK_CHANGES) + chance.choice(_STARTS)
+    start += chance.choice([timedelta(), timedelta(seconds=chance.uniform(0, 600))])
+    policy = chance.choice([*_POLICIES, *[{"keepAwake": True, "wakeUp": True}] * plain])
+    triggers = chance.choice([*_TRIGGERS, *_TRIGGERS_OF_PLAIN_NODES * plain])
+    if state in {"owner present", "agent silent"}:
+        triggers = chance.choice(_TRIGGERS_OF_PLAIN_NODES)
+    lists = [chance.choice(_LISTS), ["java"]]
+    weeks = [_week(chance, "nights" if n == 0 else f"week-{n}") for n in range(_WEEKS)]
+    references = [builders.reference(it["metadata"]["name"]) for it in weeks]
+    desks = [
+        _desk(
+            n, lists[n % 5 == 0], policy | triggers, spec | {"schedule": references[n % _WEEKS]}, plain=plain
+        )
+        for n in range(_WEEKS + 4)
+    ]
+    if state == "shared hosts":
+        desks = _on_shared_hosts(chance, desks, plain=plain)
+    if state != "new":
+        objects = stored([*weeks, *desks], start, script=_past_events(state, desks))
+        weeks = objects[:_WEEKS]
+        # Here, a window may be open during a drain. The drain is older than the wait for an agent's scan.
+        since = start - timedelta(minutes=1) if state == "draining" else start
+        desks = [_in_state(chance, desk, state, since) for desk in objects[_WEEKS:]]
+    start += timedelta(hours=chance.choice([0, 0, 0, 12, 24]))  # an export may be older than the simulation
+    return RandomFleet([*weeks, *desks], start, _script(chance, desks[:2], start))
+
+
+def _week(chance: random.Random, name: str) -> Manifest:
+    """Return a schedule of nights. Some have a weekend, a short window, a short gap, or a last day."""
+    opens = chance.choice(["18:30", "18:31", f"{chance.randrange(17, 23)}:{chance.randrange(60):02}"])
+    minute = f"{chance.choice([1, 2, 9, 11, 12, 13, 40]):02}"
+    night = {"days": [chance.choice(["mon-fri", "mon-sun"])], "start": opens, "end": "06:00"}
+    others = [
+        {"days": ["sat-sun"], "start": "00:00", "end": "24:00"},
+        {"days": ["sun"], "start": "01:30", "end": "02:30"},  # while the clocks change
+        {"days": ["mon-sun"], "start": "12:00", "end": f"12:{minute}"},
+        {"days": ["mon-sun"], "start": f"06:{minute}", "end": "07:00"},
+    ]
+    windows = [night, *chance.sample(others, chance.choice([0, 1, 1, 2]))]
+    last_day = {"validThrough": "2026-03-30", "otherDaysUnknown": chance.random() < 0.5}
+    zone = chance.choice([_ZONES[0], *_ZONES])
+    limits = last_day if chance.random() < 0.1 else {}
+    return builders.provider("TimeBasedSpotSchedule", name, timezone=zone, windows=windows, **limits)
 
 
 def _desk(number: int, programs: list[str] | None, reclaim: dict, others: dict, *, plain: bool) -> Manifest:

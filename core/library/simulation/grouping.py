@@ -30,7 +30,7 @@ from fivespot.core.library.simulation.shortcuts import FIELDS_THAT_ALLOW_GROUPIN
 from fivespot.core.library.statements import grouped
 
 MESSAGE_PLACEHOLDER: Final = "{MESSAGE#}"
-_NODE_PLACEHOLDER: Final = "{NODE#}"
+NODE_PLACEHOLDER: Final = "{NODE#}"
 _SAFE_WORD: Final = re.compile(r"[\w.:-]*", re.ASCII)
 """A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
@@ -157,7 +157,7 @@ def _alike_hosts(
     alike: dict[Hashable, list[_Rows]] = {}
     for host_key, sharing in by_host.items():
         is_simulated_alone = host_key in edited_host_keys or any(
-            _needs_own_simulation(machine.view, script.get(machine.key, ())) for machine in sharing
+            needs_own_simulation(machine.view, script.get(machine.key, ())) for machine in sharing
         )
         if is_simulated_alone:
             one_row_each = [[machine] for machine in sharing]
@@ -195,7 +195,7 @@ def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable,
         events = script.get(machine.key, ())
         event_times = _compared_event_times(events, has_host_alone=len(sharing) == 1)
         detection = detection_key(machine.view, events, shares_host=len(sharing) > 1)
-        fingerprint = (_fingerprint(machine, events), detection, event_times)
+        fingerprint = (fingerprint_of(machine, events), detection, event_times)
         waits_for_host = (fingerprint, False) in rows
         rows.setdefault((fingerprint, waits_for_host), []).append(machine)
     host_fingerprint = tuple(rows.keys())
@@ -231,7 +231,7 @@ def _representatives(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machi
             for rows, values in zip(hosts, values_by_host, strict=True)
             for machine in rows[position]
         ]
-        yield _with_placeholders(members[0].machine, name_placeholder, host_placeholder), tuple(members)
+        yield with_placeholders(members[0].machine, name_placeholder, host_placeholder), tuple(members)
 
 
 def _words_of_host(rows: _Rows, name_placeholders: Sequence[str], host_placeholder: str) -> dict[str, str]:
@@ -242,12 +242,13 @@ def _words_of_host(rows: _Rows, name_placeholders: Sequence[str], host_placehold
     return words
 
 
-def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
+def with_placeholders(machine: Machine, name: str, host: str) -> Machine:
+    """Return the machine with the placeholders `name` and `host`, and with those for Node and message."""
     view = machine.view
     anonymous = attrs.evolve(
         view,
         metadata=attrs.evolve(view.metadata, name=name, uid=f"uid-{name}"),
-        intent=attrs.evolve(view.intent, node_name=_NODE_PLACEHOLDER if view.intent.node_name else ""),
+        intent=attrs.evolve(view.intent, node_name=NODE_PLACEHOLDER if view.intent.node_name else ""),
         status=attrs.evolve(_anonymous_status(view, name), message=MESSAGE_PLACEHOLDER),
         host=host if view.host else "",
     )
@@ -259,13 +260,14 @@ def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
     status = machine.view.status
     node = machine.view.host_node_name
     if node and _SAFE_WORD.fullmatch(node):
-        words = {_NODE_PLACEHOLDER: node, **words}
+        words = {NODE_PLACEHOLDER: node, **words}
     placeholders = {word: placeholder for placeholder, word in words.items() if word}
     message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
     return Member(machine=machine, placeholder_values=words, message=message, reason=reason_of(status))
 
 
-def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
+def needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
+    """Return whether the machine's phases may depend on more than `fingerprint_of` compares."""
     status = view.status
     return bool(
         view.spec is None
@@ -281,7 +283,7 @@ def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> b
     )
 
 
-def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
+def fingerprint_of(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     """Return all that a machine's phases depend on, except its name, `detection_key` and events' times."""
     view = machine.view
     meta = machine.view.metadata

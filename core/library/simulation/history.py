@@ -245,6 +245,11 @@ class History:
         self._steps = list(reaction.episode)
         return reaction.fake
 
+    def repeated_episode(self, turn: Turn) -> Episode | None:
+        """Return the episode that this change of answer has caused twice in a row; else None."""
+        reaction = self._reactions.get(turn)
+        return reaction.episode if reaction is not None and reaction.repeated else None
+
     def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
         episode = self._deduplicated(tuple(self._steps))
         self._episodes.append((self.episode_began_at, episode))

@@ -1,6 +1,6 @@
 """One machine of a simulation, and the recording of its history."""
 
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import attrs
 
@@ -32,6 +32,7 @@ class Place:
         keys_sharing_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
         checkpoint_at: the instant of the checkpoint from which it resumes; None if it runs from the start.
+        busy_for: the longest time so far from an answer of its provider to a reconcile before the next one.
     """
 
     key: str
@@ -46,6 +47,7 @@ class Place:
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
     checkpoint_at: datetime | None = None
+    busy_for: timedelta = timedelta()
     _owner_wait_cause: str = ""
 
     def checkpoint(self, now: datetime) -> Place:

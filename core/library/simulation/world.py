@@ -347,6 +347,7 @@ class World:
                 self._reconcile_until_stable(place)
 
     def _reconcile_until_stable(self, place: Place) -> None:
+        place.busy_for = max(place.busy_for, self.now - place.history.episode_began_at)
         for _ in range(_MAX_RECONCILES):
             if place.fake.gone or not self._reconcile(place):
                 return
