@@ -154,7 +154,7 @@ def places_from_pilots(
 
 
 def _answers_of(provider: Provider, start: datetime, end: datetime, delays: Delays) -> _Answers | None:
-    """Return the answers of a schedule; None if a pilot cannot stand for them."""
+    """Return the answers of a schedule; None if its groups cannot follow a pilot."""
     logic = simulated_provider_of(provider).logic
     if not isinstance(logic, Timed) or logic.known is not None:
         return None

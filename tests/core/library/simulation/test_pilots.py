@@ -61,11 +61,13 @@ def test_machines_with_own_weeks_follow_a_pilot(way, start, is_stored):
 @pytest.mark.quick(0)
 def test_released_machines_follow_a_pilot():
     script = [{"at": "10m", "reclaim": NAMES[0]}, {"at": "20m", "release": NAMES[0]}]
-    assert followers(stored([*WEEKS, *own_weeks()], NIGHT, script=script), NIGHT) == NAMES
+    objects = stored([*WEEKS, *own_weeks(killIfCommands=["java"])], NIGHT, script=script)
+    assert objects[len(WEEKS)]["status"]["reclaim"]["history"]
+    assert followers(objects, NIGHT) == NAMES
 
 
 @pytest.mark.quick(0)
-def test_week_that_a_pilot_cannot_stand_for_is_simulated(subtests):
+def test_unsuitable_week_follows_no_pilot(subtests):
     weeks = {
         "short window": with_last_week(("18:00", "18:01")),
         "short gap": with_last_week(("18:00", "20:00"), ("20:01", "06:00")),
