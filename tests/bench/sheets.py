@@ -11,13 +11,13 @@ from tests.support.builders import Manifest
 OPTIONS = ("--on-unlock", "--timezone", "Europe/London", "--namespace", "default")
 STOCK_SCHEDULE = "out-of-hours"
 TAINT = "node.5spot.finos.org/lent"
-_PROGRAMS = "java; excel"
+PROGRAMS = "java; excel"
 _NO_CLUSTER = {"KUBECONFIG": "/nonexistent/.kube/config"}
 
 
 def row(node: str, **cells: str) -> dict[str, str]:
     """Return the row of a plain Node. Without working hours, it follows STOCK_SCHEDULE."""
-    return {"node": node, "programs": _PROGRAMS, **cells}
+    return {"node": node, "programs": PROGRAMS, **cells}
 
 
 def sheet(rows: Iterable[Mapping[str, str]]) -> str:

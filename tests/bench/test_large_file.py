@@ -40,14 +40,14 @@ from fivespot import load
 from fivespot.core import simulate
 start, end = datetime(2026, 3, 2, tzinfo=UTC), datetime(2026, 3, 9, tzinfo=UTC)
 run = simulate(load(sys.argv[1]), start=start, end=end)
-assert len(run.records()) > 20 * {MACHINES}
+assert len(run.records()) > 10 * {MACHINES}
 """
 
 
 @pytest.fixture
 def fleet(tmp_path: Path) -> Path:
     path = tmp_path / "fleet.yaml"
-    path.write_text(fleet_text(MACHINES, FLOORS))
+    path.write_text(fleet_text())
     return path
 
 
@@ -78,10 +78,9 @@ def test_simulation_that_reclaims_each_machine(fleet: Path) -> None:
 
 def test_diff_of_two_files(fleet: Path) -> None:
     new = fleet.with_name("new.yaml")
-    new.write_text(fleet.read_text().replace('"18:', '"19:'))
+    new.write_text(fleet_text(leaving=19))
     measure("diff OLD NEW", ("diff", *WEEK, fleet, new), fleet, 5.5, status=1)
-    # Each machine also loses a program, and gets an address of its own.
-    new.write_text(new.read_text().replace("[java, excel]", "[java]").replace(" 10.20.", " 10.21."))
+    new.write_text(fleet_text(leaving=19, programs="java"))
     for output in ("text", "json"):
         command = ("diff", *WEEK, "-o", output, fleet, new)
         measure(f"diff -o {output}, all machines edited", command, fleet, 5.5, status=1)

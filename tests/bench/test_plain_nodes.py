@@ -11,6 +11,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -19,8 +20,8 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import EVENTS, NODES, Object
 from fivespot.core.names import CONSENT_LABEL
 from tests.adapters.node.started import running, unique
-from tests.bench import fleets
-from tests.bench.plain_desks import add_desk, count_closed, plain_machine
+from tests.bench import fleets, hosts, sheets
+from tests.bench.plain_desks import add_desk, add_fleet, count_closed, plain_machine
 from tests.live import managed, product
 from tests.live.desk import NAME, NAMESPACE, KubeletDesk, desk
 from tests.live.product import ADMINS, CONTROLLER
@@ -29,8 +30,10 @@ from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_for_exits, wait_until
 from tests.support.node.binaries import NodePrograms
+from tests.support.standins.inthread import InThread
 
 COUNT, ROUNDS = 100, 3
+POOL = 1000
 PODS, TURNS = 10, 3
 
 pytestmark = pytest.mark.timeout(1800)
@@ -119,17 +122,26 @@ def test_a_hundred_nodes_open(plane: ControlPlane, tmp_path: Path) -> None:
 
 
 def test_pool_while_a_thousand_nodes_open(plane: ControlPlane, tmp_path: Path) -> None:
+    """The fleet is that of `init`, so each Node opens when its agent has answered."""
+
     async def scenario(controller: fleets.Running) -> None:
         async with await Gateway.connect(kubeconfig=plane.admin_kubeconfig) as admin:
-            await fleets.add_provider(admin, "default", "nights")
-            await fleets.in_parallel(lambda n=n: add_desk(admin, f"desk-{n}") for n in range(1000))
-            await asyncio.to_thread(controller.wait, fleets.in_phase("Inactive", 1000))
+            say = partial(fleets.say, admin, "default", sheets.STOCK_SCHEDULE, lasts=timedelta(days=1))
+            await add_fleet(admin, [sheets.row(f"desk-{n}") for n in range(POOL)])
+            await say(active=False)
+            await asyncio.to_thread(controller.wait, fleets.in_phase("Inactive", POOL))
             before = fleets.pool_writes(plane)
-            await fleets.say(admin, "default", "nights", active=True, lasts=timedelta(days=1))
-            await asyncio.to_thread(fleets.await_pool, plane, 1000)
-            print(f"\n1,000 Nodes open: {fleets.pool_writes(plane) - before} writes of the pool (target 20)")
+            await say(active=True)
+            await asyncio.to_thread(fleets.await_pool, plane, POOL)
+            print(
+                f"\n{POOL:,} Nodes open: {fleets.pool_writes(plane) - before} writes of the pool (target 20)"
+            )
 
-    with fleets.controller(plane, tmp_path, "--no-leader-elect") as controller:
+    access = plane.admin_kubeconfig
+    with (
+        InThread(access, access, lambda gateway, _: hosts.agents(gateway, Counter())),
+        fleets.controller(plane, tmp_path, "--no-leader-elect") as controller,
+    ):
         asyncio.run(scenario(controller))
 
 

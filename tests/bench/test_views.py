@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 from pathlib import Path
 
-from tests.bench.large_files import FLOORS, MACHINES, exported, fleet_text, measure
+from tests.bench.large_files import FLOORS, exported, fleet_text, measure
 from tests.cli.views.screenshot import NOW, page_of
 from tests.support.browser import chromium
 from tests.support.desks import all_different, serving
@@ -20,7 +20,7 @@ def test_page_of_a_thousand_different_machines(tmp_path: Path) -> None:
 
 def test_status_and_diff_of_a_cluster(tmp_path: Path) -> None:
     new, kubeconfig = tmp_path / "new.yaml", tmp_path / "kubeconfig"
-    new.write_text(fleet_text(MACHINES, FLOORS).replace('"18:', '"19:'))
+    new.write_text(fleet_text(leaving=19))
     access = ("--kubeconfig", kubeconfig)
     with serving(exported(datetime.now(UTC)), kubeconfig):
         measure("status -A -o html", ("status", "-A", "-o", "html", *access), new)
@@ -30,7 +30,7 @@ def test_status_and_diff_of_a_cluster(tmp_path: Path) -> None:
 def test_history_of_a_cluster(tmp_path: Path) -> None:
     """The target: with full records, `history` takes no longer than `status`."""
     file, kubeconfig, now = tmp_path / "fleet.yaml", tmp_path / "kubeconfig", datetime.now(UTC)
-    file.write_text(fleet_text(MACHINES, FLOORS))
+    file.write_text(fleet_text())
     objects = exported(now)
     for number, machine in enumerate(objects[FLOORS:]):
         machine["status"]["record"] = usual_record(number, now.replace(microsecond=0))
