@@ -88,7 +88,7 @@ def _first_error(error: BaseException) -> BaseException:
 def _allow_all_open_files() -> None:
     """Raise the soft limit of open files as far as the system allows.
 
-    Each closed Node needs a watch, and each watch a connection. The usual soft limit is only 1,024, or 256.
+    Each child cluster needs a connection for each watch and request. The usual soft limit is 1,024, or 256.
     """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     # macOS refuses an infinite limit. The second value is the most that it grants then.
