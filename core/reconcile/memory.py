@@ -57,6 +57,7 @@ class Memory:
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
         head_start_is_over: whether `Reconciler.stop_work` now deletes the pods (`node/stop_work.py`).
         stopping_since, pods_stopped_at: the times of the wait for the kubelet (`node/kubelet_wait.py`).
+        yields_until: until when the machine's reads and status may wait for the deletions of other machines.
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         leaving_pods: None unless a Machine is being removed.
         spec_check: the last dry run, until status has it.
@@ -77,6 +78,7 @@ class Memory:
     head_start_is_over: bool = False
     stopping_since: float | None = None
     pods_stopped_at: datetime | None = None
+    yields_until: float | None = None
     return_deadline: datetime | None = None
     late_at: datetime | None = None
     pruned: Pruned | None = None

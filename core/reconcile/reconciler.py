@@ -11,6 +11,7 @@ from fivespot.core.decision.cluster_api.spec_check import current_check, for_ful
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
+from fivespot.core.decision.node.drain import has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START, stop_work
 from fivespot.core.decision.observation import MachineView, NodeView, Observation, Slot
 from fivespot.core.decision.policy import Policy
@@ -26,7 +27,7 @@ from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.record_memory import Recording
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, only_reports_creation, sync_timeout
+from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, only_reports_creation, seconds_to_yield, sync_timeout
 
 _MOST_ROUNDS_OF_LIVE_READS: Final = len(Part)
 _PROVIDER_ERROR_INTERVAL: Final = 60.0
@@ -58,6 +59,10 @@ def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation
     )
 
 
+def _deletes_pods(groups: tuple[Group, ...]) -> bool:
+    return any(isinstance(action, DeletePod) for action in actions_in(groups))
+
+
 @attrs.frozen(kw_only=True)
 class Reconciler:
     """Reconciles any machine.
@@ -69,6 +74,10 @@ class Reconciler:
         warn: publishes an Event that no write of status carries.
         created: called with the key of a machine whose objects were just created.
         postpones_status: returns whether to postpone the first status write of such a machine. If so, the
+            machine is enqueued again later.
+        finish_deletions: called with the key of an urgent machine that has sent its deletions of pods, or has
+            none. It returns whether other machines may have waited for these.
+        yields_to_deletions: returns whether another urgent machine has yet to delete its pods. If so, the
             machine is enqueued again later.
         is_rerun_queued: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
@@ -91,6 +100,8 @@ class Reconciler:
     warn: Callable[[MachineView, Event], None] = lambda _view, _event: None
     created: Callable[[str], None] = lambda _: None
     postpones_status: Callable[[str], bool] = lambda _: False
+    finish_deletions: Callable[[str], bool] = lambda _: False
+    yields_to_deletions: Callable[[str], bool] = lambda _: False
     is_rerun_queued: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
@@ -104,9 +115,8 @@ class Reconciler:
             # A watch that syncs enqueues this machine. At the deadline, decide without the watch.
             return Result(Progress.WAITING, requeue_times=(sync_deadline,))
         decided = await self._decide(view, memory)
-        if decided is None:
-            # No slot yet; the slot allocator enqueues this machine.
-            return Result(Progress.WAITING)
+        if isinstance(decided, Result):
+            return decided
         decision = decided.decision
         memory.remember_decision(decision, self.clock.monotonic())
         self._follow_leaving_pods(view, decided, memory)
@@ -154,6 +164,8 @@ class Reconciler:
                 return Result(Progress.OUTDATED)
 
         outcome = await self._perform(view, decided, memory)
+        if self.urgent:
+            self._note_urgent_deletions(key, decided, outcome, memory)
         # A write of an unchanged status may cause no watch event, so requeue to act on its response.
         result = self._result_of(outcome, decided, memory, requeue_at, must_requeue=retries_pruned_fields)
         self._notify_of_outcome(key, view, decision, outcome)
@@ -162,6 +174,22 @@ class Reconciler:
         if writes_after_actions and not result.requeue_at_once and not self.is_rerun_queued(key):
             return await self._write_status_after_actions(view, decision, memory, result)
         return result
+
+    def _note_urgent_deletions(self, key: str, decided: _Decided, outcome: Outcome, memory: Memory) -> None:
+        has_pods = any(has_to_go(pod) and not pod.deleting for pod in value_of(decided.obs.pods) or ())
+        if has_pods and not _deletes_pods(decided.decision.groups):
+            return  # the deletions follow in a later reconcile
+        were_expected = self.finish_deletions(key)
+        # After a failure or a conflict, the Node may still take pods, so its next step must not wait.
+        if were_expected and outcome.evicted and outcome.failed is None and not outcome.outdated:
+            memory.yields_until = self.clock.monotonic() + seconds_to_yield(self.policy)
+
+    def _wait_for_other_deletions(self, key: str, decision: Decision, memory: Memory) -> Result | None:
+        """Return the result that postpones a decision without actions; None to go on."""
+        until = memory.yields_until
+        if until is None or until <= self.clock.monotonic() or decision.groups or not self.urgent:
+            return None
+        return Result(Progress.WAITING, requeue_times=(until,)) if self.yields_to_deletions(key) else None
 
     def _result_of(
         self,
@@ -280,7 +308,7 @@ class Reconciler:
     ) -> Outcome:
         """Perform actions that stop the pods, and remember the time for the wait for the kubelet."""
         clock = self.clock
-        if any(isinstance(action, DeletePod) for action in actions_in(groups)):
+        if _deletes_pods(groups):
             # The other worker loop may find the pods gone before the response arrives, or that may be lost.
             memory.remember_pod_deletions(clock.now() - clock_set_by, clock.monotonic(), succeeded=False)
         outcome = await self._perform_and_note_deletions(view, groups, memory)
@@ -359,8 +387,8 @@ class Reconciler:
             return result
         return attrs.evolve(result, progress=Progress.OUTDATED)
 
-    async def _decide(self, view: MachineView, memory: Memory) -> _Decided | None:
-        """Observe and decide. Return None while the machine's request for a slot is not answered.
+    async def _decide(self, view: MachineView, memory: Memory) -> _Decided | Result:
+        """Observe and decide. Return a Result if the machine waits for a slot, or for other machines.
 
         A decision may ask for live reads of cached objects. It is then made again with their results.
         """
@@ -369,10 +397,14 @@ class Reconciler:
         for _ in range(_MOST_ROUNDS_OF_LIVE_READS):
             now = self.clock.now()
             decision = self.decide(obs, now, self.policy)
+            if waiting := self._wait_for_other_deletions(view.metadata.key, decision, memory):
+                return waiting
             parts_to_read = decision.confirm
             if not parts_to_read:
                 capped = self._with_caps_applied(view, obs, decision, now)
-                return None if capped is None else _Decided(capped, now, has_failed_read, obs)
+                if capped is None:
+                    return Result(Progress.WAITING)  # no slot yet; the slot allocator enqueues this machine
+                return _Decided(capped, now, has_failed_read, obs)
             obs = await self.observer.confirm(obs, parts_to_read)
             if obs.pods_stopped_at != memory.pods_stopped_at:  # `stop_work` has run during the read
                 obs = attrs.evolve(obs, pods_stopped_at=memory.pods_stopped_at)

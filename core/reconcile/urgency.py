@@ -8,6 +8,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, EventType, Group
 from fivespot.core.decision.lending import is_lent, must_leave_now
 from fivespot.core.decision.node.agent_features import announces_stop
+from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
@@ -122,6 +123,15 @@ def timeout_after_deletions(group: Group, policy: Policy, *, own: float, of_any_
     """
     wanted = max(own + policy.pod_stop_wait.total_seconds(), of_any_host + URGENT_TIMEOUT)
     return max(URGENT_TIMEOUT, min(wanted, group.longest_wait.total_seconds()))
+
+
+def seconds_to_yield(policy: Policy) -> float:
+    """Return how long after its own deletions a machine may wait for those of other machines.
+
+    The kubelet's time runs meanwhile, so the wait prolongs no reclaim. It is short, because the machine's
+    second list may find a pod that the first one has missed.
+    """
+    return min(HEAD_START, policy.pod_stop_wait.total_seconds())
 
 
 def is_cluster_silent(seconds_since_deletion: float) -> bool:

@@ -120,7 +120,9 @@ class UrgentGate:
         if self._urgent_blocks:
             with suppress(TimeoutError):
                 async with asyncio.timeout(_MAX_YIELD_SECONDS):
-                    await self._no_urgent_work.wait()
+                    # A machine's next urgent reconcile may have begun before this task has resumed.
+                    while self._urgent_blocks:
+                        await self._no_urgent_work.wait()
 
 
 async def no_wait() -> None:

@@ -10,6 +10,6 @@
 clusters, which have the Nodes and the pods.
 
 A machine is urgent while a person waits for its host: in a reclaim, or with the kill switch. Urgent work has
-its own workers and request slots. Work for which no host waits is postponed: see `idle_work`, `later_reports`
-and `pool_publisher`.
+its own workers and request slots. Work for which no host waits is postponed: see `deletions_first`,
+`idle_work`, `later_reports` and `pool_publisher`.
 """

@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import logging
-from collections.abc import AsyncIterator, Coroutine
+from collections.abc import Coroutine
 from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
@@ -37,20 +37,20 @@ _YIELD_SECONDS: Final = 0.25
 class Authors:
     """Tells the authors of pods in one child cluster why their pods end, by conditions and Events.
 
-    If that fails or is slow, the removal of the pods still goes on.
+    If that fails or is slow, the removal of the pods still goes on. The Events wait at the controller's
+    `gate`: they would slow a busy API server.
     """
 
-    def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics) -> None:
+    def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics, gate: UrgentGate) -> None:
         self._gateway = gateway
         self._clock = clock
         self._metrics = metrics
-        self._deletions = UrgentGate()
         self._events = EventRecorder(
             gateway,
             clock,
             controller=FIELD_MANAGER,
             on_dropped=metrics.event_dropped,
-            wait_for_turn=self._deletions.wait_for_turn,
+            wait_for_turn=gate.wait_for_turn,
             repeats=False,
         )
         self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)
@@ -59,14 +59,7 @@ class Authors:
         self._condition_patch_tasks: set[asyncio.Task[None]] = set()
         self._last_patch_failed = False
 
-    @contextlib.asynccontextmanager
-    async def deleting(self, pod: DeletePod) -> AsyncIterator[None]:
-        """Mark a pod that the block deletes. Events wait meanwhile: they would slow a busy API server."""
-        with self._deletions.urgent():
-            await self._mark_disruption_target(pod)
-            yield
-
-    async def _mark_disruption_target(self, pod: DeletePod) -> None:
+    async def mark_disruption_target(self, pod: DeletePod) -> None:
         """Give a pod the condition DisruptionTarget before its deletion, if `pod.why` gives a reason.
 
         With that condition, a Job need not count the pod's end as a failure. A slow patch goes on in the

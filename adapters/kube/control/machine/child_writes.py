@@ -153,12 +153,12 @@ class ChildWrites:
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
         """A pod that is already gone counts as deleted, but gets no Event."""
-        async with self.child.authors.deleting(action):
-            deletion = self.client.delete(
-                PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
-            )
-            if await unless_gone(deletion) is not None:
-                self.child.authors.count_ended(action)
+        await self.child.authors.mark_disruption_target(action)
+        deletion = self.client.delete(
+            PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
+        )
+        if await unless_gone(deletion) is not None:
+            self.child.authors.count_ended(action)
         self.child.pod_deleted_at = asyncio.get_running_loop().time()
         outcome.evicted.add(action.uid)
 

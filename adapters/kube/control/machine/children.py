@@ -375,7 +375,7 @@ class Children:
             metrics=self._metrics,
         )
         watches.want(user="nodes", streams=[NODES])
-        authors = Authors(gateway, self._clock, self._metrics)
+        authors = Authors(gateway, self._clock, self._metrics, self._gateway.gate)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
         pool = PoolConfigMap(gateway, self._clock, self._on_pool_change)

@@ -8,6 +8,7 @@ from typing import Final
 from fivespot.adapters.clock import close_despite_cancellation
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
+from fivespot.adapters.kube.control.machine.deletions_first import DeletionsFirst
 from fivespot.adapters.kube.control.machine.idle_work import IdleWork
 from fivespot.adapters.kube.control.machine.later_reports import LaterReports
 from fivespot.adapters.kube.control.machine.live_reads import LiveReads
@@ -117,6 +118,7 @@ class MachineController:
         self._dry_runs = IdleWork("dry run", clock, self._loop.wait_until_quiet)
         self._records = IdleWork("write of status.record", clock, self._loop.wait_until_quiet)
         self._reports = LaterReports(clock, self._loop.enqueue)
+        self._deletions = DeletionsFirst(gateway.gate, self._loop.enqueue)
         self._router = WatchRouter(
             gateway,
             clock,
@@ -179,7 +181,7 @@ class MachineController:
                 reconcile,
                 self._slots.run,
                 self._reports.run,
-                PoolPublisher(self._router, self._views, self._clock).run,
+                PoolPublisher(self._router, self._views, self._clock, self._gateway.gate).run,
                 lambda: self._dry_runs.run(check_spec),
                 lambda: self._records.run(write_record),
                 lambda: self._stop_work_loop.run(stop_work),
@@ -206,7 +208,7 @@ class MachineController:
         return Takeover(self._clock.now(), lease.acquired, lease.renewed, timedelta(seconds=lease.duration))
 
     def _changed(self, key: str) -> None:
-        """Enqueue a changed machine in `_stop_work_loop` too, if its pods may have to stop at once."""
+        """If a changed machine's pods may have to stop at once, expect that, and tell `_stop_work_loop`."""
         view = self._views[key]
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
@@ -215,6 +217,8 @@ class MachineController:
             must_stop_pods = memory.head_start_is_over
         else:
             must_stop_pods = self._may_have_to_leave_now(view)
+            if must_stop_pods and self._urgency(key) is Urgency.NOW:
+                self._deletions.expect(key)
         if must_stop_pods:
             self._stop_work_loop.enqueue([key])
 
@@ -271,6 +275,8 @@ class MachineController:
             warn=self._warn,
             created=self._reports.created,
             postpones_status=self._reports.waits,
+            finish_deletions=self._deletions.finish,
+            yields_to_deletions=self._deletions.postpones,
             is_rerun_queued=self._loop.dirty,
             fleet_size=self._views.__len__,
             recording=recording,

@@ -9,6 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.clock import wait_for_event_or_time
+from fivespot.adapters.kube.client.http import UrgentGate
 from fivespot.adapters.kube.control.machine.child import Child
 from fivespot.adapters.kube.control.machine.watch_router import WatchRouter
 from fivespot.core.api.pool import Pool
@@ -35,6 +36,7 @@ class PoolPublisher:
     _router: WatchRouter
     _views: Mapping[str, MachineView]
     _clock: Clock
+    _gate: UrgentGate
 
     async def run(self) -> None:
         """Publish until cancelled."""
@@ -44,6 +46,7 @@ class PoolPublisher:
         while True:
             await wait_for_event_or_time(news, self._clock, *stale_times)
             await self._settle()
+            await self._gate.wait_for_turn()
             news.clear()
             stale_times = []
             for connections in self._by_cluster():
