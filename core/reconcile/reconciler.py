@@ -27,7 +27,12 @@ from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.record_memory import Recording
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, only_reports_creation, seconds_to_yield, sync_timeout
+from fivespot.core.reconcile.urgency import (
+    URGENT_TIMEOUT,
+    only_reports_creation,
+    seconds_to_yield,
+    sync_timeout,
+)
 
 _MOST_ROUNDS_OF_LIVE_READS: Final = len(Part)
 _PROVIDER_ERROR_INTERVAL: Final = 60.0

@@ -1,11 +1,13 @@
 """Measure how fast our controller and the bare one remove a crowd of machines."""
 
 import asyncio
+import os
 import subprocess
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from datetime import datetime
+from pathlib import Path
 
 import pytest
 
@@ -16,11 +18,13 @@ from tests.bench import crowds, fleets
 from tests.bench.crowds import Crowd
 from tests.live import product
 from tests.live.product import CONTROLLER, DIES_WITH_US
+from tests.releases.stored import LAST
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.standins import crds
 
 TURNS = 5
+COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", LAST)
 
 
 @pytest.fixture(scope="module")
@@ -38,6 +42,19 @@ def running(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> It
     with fleets.controller(plane, tmp_path_factory.mktemp("controller"), "--no-leader-elect") as found:
         found.wait(bool)
         yield found
+
+
+def extract_commit(folder: Path) -> Path:
+    """Return a new checkout of `COMMIT` in the folder."""
+    old = folder / "old"
+    old.mkdir()
+    archive = subprocess.check_output(["git", "archive", COMMIT], cwd=product.ROOT)
+    subprocess.run(["tar", "-x"], input=archive, cwd=old, check=True)
+    # Without these links, the editable installation would supply this checkout's packages.
+    for package in ("adapters", "agent", "cli", "core"):
+        if not (link := old / "src/fivespot" / package).exists():
+            link.symlink_to(old / package)
+    return old
 
 
 def at_rest(running: fleets.Running) -> Awaitable[float]:

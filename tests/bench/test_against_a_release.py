@@ -7,7 +7,6 @@ times are from the audit log.
 import asyncio
 import os
 import statistics
-import subprocess
 from contextlib import nullcontext
 from datetime import datetime
 from functools import partial
@@ -18,7 +17,9 @@ import pytest
 from fivespot.adapters.kube.client import resources
 from tests.bench import fleets
 from tests.bench.crowd_timing import (
+    COMMIT,
     TURNS,
+    extract_commit,
     kill_all,
     plane,  # noqa: F401
     pod_on,
@@ -28,10 +29,8 @@ from tests.bench.crowd_timing import (
     with_crowd,
 )
 from tests.live.product import IN_CHILD, ROOT
-from tests.releases.stored import LAST
 from tests.support.controlplane.waiting import wait_until
 
-COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", LAST)
 JOBS = resources.Resource("batch", "v1", "jobs", "Job", namespaced=True)
 POD_STOP_SECONDS = 2
 PODS = 40
@@ -43,14 +42,7 @@ pytestmark = pytest.mark.timeout(1800)
 
 def take_turns(plane, folder, name, machines, story, turns=TURNS):  # noqa: F811 - the fixture
     """Tell a story with both versions. Return the namespaces of this checkout, and of the commit."""
-    old = folder / "old"
-    old.mkdir()
-    archive = subprocess.check_output(["git", "archive", COMMIT], cwd=ROOT)
-    subprocess.run(["tar", "-x"], input=archive, cwd=old, check=True)
-    # Without these links, the editable installation would supply this checkout's packages.
-    for package in ("adapters", "agent", "cli", "core"):
-        if not (link := old / "src/fivespot" / package).exists():
-            link.symlink_to(old / package)
+    old = extract_commit(folder)
     used = {ROOT: [], old: []}
     for turn in range(turns):
         for number, (checkout, namespaces) in sorted(enumerate(used.items()), reverse=bool(turn % 2)):
