@@ -30,3 +30,17 @@ def test_request_goes_on_when_urgent_work_takes_long() -> None:
             assert clock.monotonic() == pytest.approx(1)
 
     run_virtually(story)
+
+
+def test_request_does_not_slip_between_two_urgent_blocks() -> None:
+    async def story(_clock: VirtualClock) -> None:
+        gate = UrgentGate()
+        with gate.urgent():
+            request = asyncio.ensure_future(gate.wait_for_turn())
+            await asyncio.sleep(0.05)
+        with gate.urgent():
+            await asyncio.sleep(0.05)
+            assert not request.done()
+        await request
+
+    run_virtually(story)
