@@ -62,6 +62,7 @@ async def test_no_report_goes_before_a_deletion(here: Lab, take_back) -> None:
     assert await _needless_requests(here, ROOM, take_back, pods=5) == []
 
 
+@pytest.mark.quick(0)
 @story_of_a_lab
 async def test_no_report_goes_before_a_queued_machine(here: Lab) -> None:
     more_than_workers = [f"desk-{number}" for number in range(150)]
