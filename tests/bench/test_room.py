@@ -140,7 +140,9 @@ async def take_turn(
     seconds = median((answered(it) - asked[node_of[pod]]).total_seconds() for pod, it in deleted.items())
     last = max(map(received, deleted.values()))
     ours = [it for it in events if user_of(it) in (CONTROLLER, IN_CHILD) and received(it) <= last]
-    return Turn(seconds, Counter(map(kind_of, ours)))
+    # A watch has a second entry when it ends.
+    once = [it for it in ours if (it["verb"], it["stage"]) != ("watch", "ResponseComplete")]
+    return Turn(seconds, Counter(map(kind_of, once)))
 
 
 def settled[T](read: Callable[[], T]) -> T:
