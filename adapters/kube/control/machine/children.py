@@ -379,7 +379,7 @@ class Children:
         watches.want(user="nodes", streams=[NODES])
         enqueue = functools.partial(self._on_state, key)
         pods = PodCache(gateway, self._clock, self._metrics, enqueue)
-        authors = Authors(gateway, self._clock, self._metrics)
+        authors = Authors(gateway, self._clock, self._metrics, self._gateway.gate)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, enqueue)
         pool = PoolConfigMap(gateway, self._clock, self._on_pool_change)
