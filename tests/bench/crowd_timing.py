@@ -7,7 +7,6 @@ import sys
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from datetime import datetime
-from pathlib import Path
 
 import pytest
 
@@ -42,19 +41,6 @@ def running(plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> It
     with fleets.controller(plane, tmp_path_factory.mktemp("controller"), "--no-leader-elect") as found:
         found.wait(bool)
         yield found
-
-
-def extract_commit(folder: Path) -> Path:
-    """Return a new checkout of `COMMIT` in the folder."""
-    old = folder / "old"
-    old.mkdir()
-    archive = subprocess.check_output(["git", "archive", COMMIT], cwd=product.ROOT)
-    subprocess.run(["tar", "-x"], input=archive, cwd=old, check=True)
-    # Without these links, the editable installation would supply this checkout's packages.
-    for package in ("adapters", "agent", "cli", "core"):
-        if not (link := old / "src/fivespot" / package).exists():
-            link.symlink_to(old / package)
-    return old
 
 
 def at_rest(running: fleets.Running) -> Awaitable[float]:

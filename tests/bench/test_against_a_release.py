@@ -19,7 +19,6 @@ from tests.bench import fleets
 from tests.bench.crowd_timing import (
     COMMIT,
     TURNS,
-    extract_commit,
     kill_all,
     plane,  # noqa: F401
     pod_on,
@@ -42,7 +41,7 @@ pytestmark = pytest.mark.timeout(1800)
 
 def take_turns(plane, folder, name, machines, story, turns=TURNS):  # noqa: F811 - the fixture
     """Tell a story with both versions. Return the namespaces of this checkout, and of the commit."""
-    old = extract_commit(folder)
+    old = fleets.unpacked(COMMIT, folder / "old")
     used = {ROOT: [], old: []}
     for turn in range(turns):
         for number, (checkout, namespaces) in sorted(enumerate(used.items()), reverse=bool(turn % 2)):

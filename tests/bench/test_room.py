@@ -23,7 +23,7 @@ import pytest
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import PODS, Object
 from tests.bench import fleets, rooms
-from tests.bench.crowd_timing import COMMIT, extract_commit
+from tests.bench.crowd_timing import COMMIT
 from tests.bench.rooms import Room
 from tests.live.product import ADMINS, CONTROLLER, DIES_WITH_US, IN_CHILD, ROOT
 from tests.support.controlplane.controlplane import ControlPlane
@@ -70,7 +70,7 @@ def test_room_is_taken_back(
                 await room.lend(running)
             clients = [
                 (OURS, partial(controller, room, tmp_path, ROOT)),
-                (COMMIT, partial(controller, room, tmp_path, extract_commit(tmp_path))),
+                (COMMIT, partial(controller, room, tmp_path, fleets.unpacked(COMMIT, tmp_path / "old"))),
                 (BARE, partial(bare_client, room)),
             ]
             turns: dict[str, list[Turn]] = {name: [] for name, _ in clients}
