@@ -136,3 +136,29 @@ async def test_refused_cordon_does_not_wait_for_other_hosts(here: Lab) -> None:
         _reclaim(here, host)
     await here.rest(0.2)
     assert not here.takes_pods("quick")
+
+
+@story_of_a_lab
+async def test_status_that_hangs_delays_no_event_about_other_pods(here: Lab) -> None:
+    await _lend(here, [*ROOM, "stuck"])
+    here.management.faults.add(Silence(), resource="scheduledmachines", name="stuck", times=None)
+    _reclaim(here, "stuck")
+    await here.rest(10)
+    before = len(here.child.world.store.items("events.events.k8s.io"))
+    for host in ROOM:
+        _reclaim(here, host)
+    await here.rest(1)
+    assert len(here.child.world.store.items("events.events.k8s.io")) == before + len(ROOM)
+
+
+@story_of_a_lab
+async def test_expected_deletions_do_not_delay_the_end_of_the_controller(here: Lab) -> None:
+    await _lend(here, PAIR)
+    here.child.faults.add(Delay(0.9), verb="delete", name="stuck-0")
+    for host in PAIR:
+        _reclaim(here, host)
+    await here.rest(0.3)
+    ending_since = here.clock.monotonic()
+    await here.kill_controller()
+    assert here.clock.monotonic() - ending_since < 0.1
+    await here.start_controller()

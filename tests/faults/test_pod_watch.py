@@ -182,6 +182,19 @@ async def test_stale_list_hides_no_pod(here: Lab) -> None:
     assert _left([node, late]) == []
 
 
+@story_of_a_lab
+async def test_drain_does_not_end_on_the_list_of_a_server_that_lags(here: Lab) -> None:
+    await _beside_a_held_drain(here)
+    here.child.stale, here.child.lags = here.child.snapshot(), True
+    here.add_pod("late", DESK, labels={"app": "protected"})
+    await here.rest(0.2)
+    here.edit(enabled=False)
+    await here.rest(0.8)
+    here.child.stale = None
+    await here.rest(60)
+    assert here.phase() == "ShuttingDown"
+
+
 @closed_nodes
 @story_of_a_lab
 async def test_pods_that_arrive_during_a_hang_are_found_when_the_watch_times_out(here: Lab) -> None:

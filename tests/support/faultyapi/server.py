@@ -80,6 +80,7 @@ class FakeApi(ApiServer):
         authorizer: whether a user may make a request. None allows everything.
         faults: the faults to inject.
         stale: a snapshot that answers the lists which accept any version, as a lagging watch cache does.
+        lags: whether consistent lists get `stale`, too, as from a server of k3s that lags behind another.
         audit: all requests so far, oldest first.
         problems: unsupported requests and exceptions in the server itself; `fake_api` raises them at its end.
     """
@@ -93,6 +94,7 @@ class FakeApi(ApiServer):
         self.problems: list[Exception] = []
         self.authorizer: Callable[[str, RequestInfo], bool] | None = None
         self.stale: ObjectStore | None = None
+        self.lags = False
         self._now = now
 
     async def start(self) -> None:
@@ -193,7 +195,8 @@ class FakeApi(ApiServer):
         return response
 
     def _stale_list(self, what: RequestInfo, content: Content) -> web.Response | None:
-        if self.stale is None or what.verb != "list" or content.query.get("resourceVersion") != "0":
+        may_be_stale = self.lags or content.query.get("resourceVersion") == "0"
+        if self.stale is None or what.verb != "list" or not may_be_stale:
             return None
         world = copy.copy(self.world)
         world.store = self.stale

@@ -3,13 +3,12 @@
 import asyncio
 import contextlib
 import logging
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final
 
 from fivespot.adapters.clock import cancel_and_wait
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, LeadershipLost, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.http import UrgentGate
 from fivespot.adapters.kube.client.resources import PODS
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.telemetry.metrics import Metrics
@@ -37,11 +36,17 @@ _YIELD_SECONDS: Final = 0.25
 class Authors:
     """Tells the authors of pods in one child cluster why their pods end, by conditions and Events.
 
-    If that fails or is slow, the removal of the pods still goes on. The Events wait at the controller's
-    `gate`: they would slow a busy API server.
+    If that fails or is slow, the removal of the pods still goes on. Each Event first awaits
+    `wait_for_deletions`: it would slow a busy API server.
     """
 
-    def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics, gate: UrgentGate) -> None:
+    def __init__(
+        self,
+        gateway: Gateway,
+        clock: Clock,
+        metrics: Metrics,
+        wait_for_deletions: Callable[[], Awaitable[None]],
+    ) -> None:
         self._gateway = gateway
         self._clock = clock
         self._metrics = metrics
@@ -50,7 +55,7 @@ class Authors:
             clock,
             controller=FIELD_MANAGER,
             on_dropped=metrics.event_dropped,
-            wait_for_turn=gate.wait_for_turn,
+            wait_for_turn=wait_for_deletions,
             repeats=False,
         )
         self._slots = asyncio.Semaphore(_PATCHES_IN_FLIGHT)

@@ -7,7 +7,7 @@ A connection that exists by then stays for as long as a machine needs it to give
 import asyncio
 import functools
 import logging
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final
 
 import attrs
@@ -15,6 +15,7 @@ import attrs
 from fivespot.adapters.clock import cancel_and_wait, wait_for_event_or_time
 from fivespot.adapters.kube.client.backoff import URGENT_BACKOFF
 from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.http import no_wait
 from fivespot.adapters.kube.control.machine.authors import Authors
 from fivespot.adapters.kube.control.machine.child import Child, unreachable
 from fivespot.adapters.kube.control.machine.cluster_probe import ClusterProbe
@@ -97,6 +98,7 @@ class Children:
     _metrics: Metrics = attrs.field(factory=Metrics)
     _needs_access: Callable[[str], bool] = lambda _: False
     _on_pool_change: Callable[[], None] = lambda: None
+    _wait_for_deletions: Callable[[], Awaitable[None]] = no_wait
     _entries: dict[ChildKey, _Entry] = attrs.field(init=False, factory=dict)
     _by_user: dict[str, ChildKey] = attrs.field(init=False, factory=dict)
     _ending: set[asyncio.Task[None]] = attrs.field(init=False, factory=set)
@@ -379,7 +381,7 @@ class Children:
         watches.want(user="nodes", streams=[NODES])
         enqueue = functools.partial(self._on_state, key)
         pods = PodCache(gateway, self._clock, self._metrics, enqueue)
-        authors = Authors(gateway, self._clock, self._metrics, self._gateway.gate)
+        authors = Authors(gateway, self._clock, self._metrics, self._wait_for_deletions)
         # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, enqueue)
         pool = PoolConfigMap(gateway, self._clock, self._on_pool_change)

@@ -128,6 +128,7 @@ class MachineController:
             views=self._views,
             memory=self._memory,
             allow_local_child=allow_local_child,
+            wait_for_deletions=self._deletions.wait_for_turn,
         )
         self._watches = self._router.watches
         self._children = self._router.children
@@ -187,7 +188,7 @@ class MachineController:
                 lambda: self._stop_work_loop.run(stop_work),
             )
         finally:
-            await close_despite_cancellation(self._watches.close, self._children.close)
+            await close_despite_cancellation(self._deletions.close, self._watches.close, self._children.close)
 
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""

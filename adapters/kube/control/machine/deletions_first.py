@@ -24,10 +24,17 @@ class DeletionsFirst:
         self._wake = wake
         self._expected: dict[str, asyncio.TimerHandle] = {}
         self._waiting: set[str] = set()
-        self._closed_gate = ExitStack()
+        self._closed_gates = ExitStack()
+        self._gate_of_reports = UrgentGate()
+
+    async def wait_for_turn(self) -> None:
+        """Wait briefly while deletions are expected. Unlike `gate`, this ignores a status that hangs."""
+        await self._gate_of_reports.wait_for_turn()
 
     def expect(self, key: str) -> None:
         """Record that a machine has become urgent. If it hangs, it counts only for `URGENT_TIMEOUT`."""
+        if not self._expected:
+            self._closed_gates.enter_context(self._gate_of_reports.urgent())
         if key not in self._expected:
             self._expected[key] = asyncio.get_running_loop().call_later(URGENT_TIMEOUT, self.finish, key)
 
@@ -39,15 +46,20 @@ class DeletionsFirst:
         if not self._expected:
             keys = self._waiting
             self._waiting = set()
-            self._closed_gate.close()
+            self._closed_gates.close()
             self._wake(keys)
         return True
+
+    async def close(self) -> None:
+        """Expect no further deletions, so that the last Events need not wait."""
+        for key in list(self._expected):
+            self.finish(key)
 
     def postpones(self, key: str) -> bool:
         """Return whether another machine has yet to delete its pods. If so, this one is woken afterwards."""
         if self._expected.keys() <= {key}:
             return False
         if not self._waiting:
-            self._closed_gate.enter_context(self._gate.urgent())
+            self._closed_gates.enter_context(self._gate.urgent())
         self._waiting.add(key)
         return True

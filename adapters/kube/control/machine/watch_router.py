@@ -2,6 +2,7 @@
 
 import asyncio
 from collections import defaultdict
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 import attrs
@@ -50,6 +51,7 @@ class WatchRouter:
     Args:
         views: the machines by their keys. This class keeps them up to date.
         memory: what the process remembers of each. This class drops the entry of a deleted machine.
+        wait_for_deletions: see `Authors`.
 
     Attributes:
         watches: the caches of the management cluster.
@@ -70,6 +72,7 @@ class WatchRouter:
         views: dict[str, MachineView],
         memory: dict[str, Memory],
         allow_local_child: bool,
+        wait_for_deletions: Callable[[], Awaitable[None]],
     ) -> None:
         self._metrics = metrics
         self._loop = loop
@@ -98,6 +101,7 @@ class WatchRouter:
             metrics=metrics,
             needs_access=self._needs_access,
             on_pool_change=self.pool_news.set,
+            wait_for_deletions=wait_for_deletions,
         )
 
     def reread(self, namespace: str, name: str) -> None:

@@ -26,9 +26,8 @@ from fivespot.core.reconcile.pod_need import PodNeed
 _LOG: Final = logging.getLogger(__name__)
 _RECLAIM_WATCH_DELAY: Final = 0.5
 """Seconds before a watch that only a reclaim needs, so that its connection delays no deletion."""
-_LONGEST_SERVER_LAG: Final = 2.0
-"""Seconds by which one API server may lag behind another. Those of k3s poll their database every second."""
-_TIMES_BEHIND_BEFORE_PAUSE: Final = 2
+_PAUSES_WHILE_BEHIND: Final = (0.0, 0.25, 0.25, 0.5, 1.0)
+"""Seconds before each further list. One API server may lag behind another: those of k3s poll every second."""
 
 
 def pods_on(node: str) -> str:
@@ -146,15 +145,16 @@ class PodCache:
         # The cached pods must not go back in time. Only the watch's version can show that a list is older.
         may_lag = self._state.pods(name) is None or self._state.version is not None
         listed = await self._list_once(name, need, cached=need.accepts_stale_list and may_lag)
-        times_behind = 0
+        pauses = iter(_PAUSES_WHILE_BEHIND)
         while listed in (Listed.BEHIND, Listed.VOID):
-            times_behind = times_behind + 1 if listed is Listed.BEHIND else 0
-            if times_behind == _TIMES_BEHIND_BEFORE_PAUSE:
-                await self._clock.sleep_until(self._clock.monotonic() + _LONGEST_SERVER_LAG)
-            elif times_behind > _TIMES_BEHIND_BEFORE_PAUSE:
+            if listed is Listed.VOID:
+                pauses = iter(_PAUSES_WHILE_BEHIND)
+            elif (pause := next(pauses, None)) is not None:
+                await self._clock.sleep_until(self._clock.monotonic() + pause)
+            else:
                 _LOG.warning(VERSIONS_WENT_BACK, extra={"resource": PODS.label})
                 self._start_over()
-                times_behind = 0
+                pauses = iter(_PAUSES_WHILE_BEHIND)
             listed = await self._list_once(name, need, cached=False)
         if listed is Listed.STARTS_WATCH:
             self._watch.start(after=self._watch_delay(name, need))
@@ -169,7 +169,14 @@ class PodCache:
         self._state.begin_list(name)
         result = await client.list(PODS, field_selector=fields, cached=cached)
         before = self.pods(name)
-        listed = self._state.apply_list(name, result.each(), result.resource_version, cached=cached)
+        # An owner does not wait for a better list. A drain does, because it would end on an empty one.
+        listed = self._state.apply_list(
+            name,
+            result.each(),
+            result.resource_version,
+            cached=cached,
+            may_be_behind=need is not PodNeed.DRAIN,
+        )
         if self._watch.retries.failing is not None:
             self._trusted_until[name] = self._clock.monotonic() + UNRELIABLE_AFTER
         if self.pods(name) != before:

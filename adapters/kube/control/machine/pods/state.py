@@ -106,10 +106,13 @@ class PodsByNode:
         node = self._nodes[name]
         node.listing = node.listing or _Listing(self.version)
 
-    def apply_list(self, name: str, items: Iterable[Object], version: str, *, cached: bool) -> Listed:
+    def apply_list(
+        self, name: str, items: Iterable[Object], version: str, *, cached: bool, may_be_behind: bool = False
+    ) -> Listed:
         """Replace the pods of a Node by a list at `version`. If `items` raises, nothing changes.
 
-        `cached` says that it is from the server's cache. A list that is behind only fills an unlisted Node.
+        `cached` says that it is from the server's cache. A list that is behind only fills an unlisted Node,
+        and only with `may_be_behind`.
         """
         node = self._nodes[name]
         if (listing := node.listing) is None:
@@ -120,7 +123,7 @@ class PodsByNode:
             self.version = self._first_version = version
             result = Listed.STARTS_WATCH
         elif older(version, listing.watch_version or self._first_version, unknown=cached):
-            if node.pods is None:
+            if node.pods is None and may_be_behind:
                 node.replace(pods)
             return Listed.BEHIND
         node.replace(pods)
