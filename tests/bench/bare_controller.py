@@ -14,7 +14,7 @@ from fivespot.adapters.kube.runtime.watch_state import whole
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.core.names import CLUSTER_LABEL, FINALIZER, MACHINE_LABEL, RECLAIM_REQUESTED
 from tests.bench.fleets import AT_ONCE, SM
-from tests.support.k0smotron.releases import V1
+from tests.support.k0smotron.releases import V2
 
 
 async def run(kubeconfig: str, namespace: str) -> None:
@@ -60,7 +60,7 @@ async def create(gateway: Gateway, namespace: str, machine: Object) -> None:
     labels = {MACHINE_LABEL: name, CLUSTER_LABEL: spec["clusterName"]}
     metadata = {"name": name, "labels": labels, "ownerReferences": [owner]}
     references = []
-    for kind, field in ((V1.configs, "bootstrapSpec"), (V1.remote_machines, "infrastructureSpec")):
+    for kind, field in ((V2.configs, "bootstrapSpec"), (V2.remote_machines, "infrastructureSpec")):
         await gateway.create(kind, namespace, {"metadata": metadata, "spec": spec[field]["spec"]})
         references.append({"apiGroup": kind.group, "kind": kind.kind, "name": name})
     body = {

@@ -13,7 +13,7 @@ import pytest
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS, Object
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED
-from tests.bench import crowds, fleets
+from tests.bench import crowds, fleets, hosts
 from tests.bench.crowds import Crowd
 from tests.live import product
 from tests.live.product import CONTROLLER, DIES_WITH_US
@@ -28,11 +28,12 @@ COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", LAST)
 
 @pytest.fixture(scope="module")
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
-    """Start a control plane without Cluster API, so that only our part is measured."""
+    """Start a control plane with the agents. Without Cluster API, only our part is measured."""
     plane = start_control_plane()
-    crds.install(plane)
+    crds.install(plane, fleets.KINDS)
     product.install(plane)
-    yield plane
+    with hosts.running_agents(plane):
+        yield plane
     plane.stop()
 
 
@@ -164,12 +165,11 @@ async def reclaim_all(running, crowd, worker, *, pods: int, soon: bool, **metada
     """Let the machines join, and reclaim them while `worker` works. Each pod gets the `metadata`."""
     gateway, namespace, count = crowd.gateway, crowd.namespace, crowd.count
     boxes = [f"box-{number}" for number in range(count)]
-    for box in boxes:
-        await gateway.merge_patch(fleets.SM, namespace, box, {"spec": {"reclaim": {}}})
     await crowd.say(active=True)
     await crowd.all_there()
     await fleets.in_parallel([lambda box=box: fleets.join(gateway, namespace, box) for box in boxes])
     await asyncio.to_thread(running.wait, lambda found: found.get("fivespot_machines_active") == count)
+    await fleets.await_open_nodes(gateway, namespace, count)
     for box in boxes * pods:
         await gateway.create(PODS, namespace, pod_on(f"{namespace}-{box}", **metadata))
     if not soon:

@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
+from functools import partial
 
 import attrs
 
@@ -69,24 +70,32 @@ class Crowd:
         self._changed.set()
 
 
-async def populate(gateway: Gateway, plane: ControlPlane, namespace: str, count: int) -> None:
-    """Create the namespace, its Cluster, an inactive provider and the machines."""
+def machines(namespace: str, count: int) -> list[Object]:
+    """Return the machines that `init` writes for `box-0`, `box-1` and so on."""
+    return fleets.machines_of_init([(namespace, f"box-{number}", PROVIDER) for number in range(count)])
+
+
+async def prepare(gateway: Gateway, plane: ControlPlane, namespace: str) -> None:
+    """Create the namespace, its Cluster and an inactive provider."""
     await fleets.add_namespace(gateway, namespace, fleets.kubeconfig_of(plane))
     await fleets.add_provider(gateway, namespace, PROVIDER)
-    await fleets.in_parallel(
-        [lambda n=n: fleets.add_machine(gateway, namespace, f"box-{n}", PROVIDER) for n in range(count)]
-    )
+
+
+async def populate(gateway: Gateway, plane: ControlPlane, namespace: str, count: int) -> None:
+    """Prepare the namespace, and create its machines."""
+    await prepare(gateway, plane, namespace)
+    await fleets.in_parallel(partial(fleets.add_machine, gateway, it) for it in machines(namespace, count))
 
 
 @asynccontextmanager
 async def followed(gateway: Gateway, namespace: str, count: int) -> AsyncIterator[Crowd]:
     """Yield a crowd whose Machines are watched."""
     crowd = Crowd(gateway, namespace, count)
-    machines = Reflector(
+    watch = Reflector(
         gateway, CAPI_MACHINES, clock=SystemClock(), read=whole, namespace=namespace, on_change=crowd.change
     )
-    following = asyncio.create_task(machines.run())
-    await machines.synced.wait()
+    following = asyncio.create_task(watch.run())
+    await watch.synced.wait()
     try:
         yield crowd
     finally:

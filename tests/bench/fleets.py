@@ -20,15 +20,18 @@ import httpx
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, SECRETS, Object, Resource
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES as CAPI_MACHINES
+from fivespot.cli.sandbox.local_cluster.crds import CLUSTER_API
+from fivespot.core.names import AGENT_TAINT
+from fivespot.core.protocol.heartbeat import RENEW_AFTER
 from fivespot.core.times.instant import format_instant
+from tests.bench import sheets
 from tests.live.product import ADMINS, CONTROLLER, IN_CHILD, PROVIDER, ROOT, Process
-from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.waiting import wait_until
-from tests.support.k0smotron.releases import V1
 from tests.support.records import usual_record
 from tests.support.resources import NAMESPACES
+from tests.support.standins import crds
 
 ALLOCATABLE = {"cpu": "7900m", "memory": "32594108Ki", "pods": "110", "nvidia.com/gpu": "1"}
 SM = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
@@ -40,12 +43,22 @@ PROVIDERS = Resource(
     namespaced=True,
 )
 CLUSTERS = Resource("cluster.x-k8s.io", "v1beta2", "clusters", "Cluster", namespaced=True)
+KINDS = (*CLUSTER_API, *((group, "v1beta2", kind, plural) for group, _, kind, plural in crds.PROVIDERS))
+"""The kinds of Cluster API and k0smotron, in the versions that `init` names."""
 AT_ONCE = 8
 """Requests in flight. More would not make a real API server faster."""
+POOL_NAME = "5spot-pool"
 POOL_SECONDS = 70
 """The pool has the last change after this time. Until then, an idle or new controller may still write it."""
 _IDLE = 0.03
 """Seconds of processor time that an idle process uses in half a second."""
+_HEARTBEAT_SECONDS = 0.003
+"""An allowance of processor time for one heartbeat."""
+_KUBELET_TAINTS = [
+    {"key": AGENT_TAINT, "effect": "NoSchedule"},
+    {"key": sheets.TAINT, "value": "true", "effect": "NoSchedule"},
+]
+"""The `--taints` that `init` writes for the kubelet."""
 _ANNOUNCED = timedelta(seconds=20)
 _AS_IN_THE_IMAGE = {"MALLOC_MMAP_THRESHOLD_": "131072"}
 _STEADY = {"FIVESPOT_UNSTEADY_WINDOW": "0s"}
@@ -88,10 +101,8 @@ async def populate(gateway: Gateway, plane: ControlPlane, fleet: Fleet) -> None:
         await add_namespace(gateway, fleet.namespace(number), kubeconfig)
     names = [(fleet.namespace(n), f"nights-{n // fleet.namespaces}") for n in range(fleet.providers)]
     await in_parallel(lambda at=at: add_provider(gateway, *at) for at in names)
-    await in_parallel(
-        lambda n=n: add_machine(gateway, fleet.namespace(n), f"desk-{n}", fleet.provider(n))
-        for n in range(fleet.machines)
-    )
+    hosts = [(fleet.namespace(n), f"desk-{n}", fleet.provider(n)) for n in range(fleet.machines)]
+    await in_parallel(partial(add_machine, gateway, machine) for machine in machines_of_init(hosts))
 
 
 def kubeconfig_of(plane: ControlPlane) -> str:
@@ -122,13 +133,21 @@ async def say(
     return await gateway.merge_patch(PROVIDERS, namespace, name, body, subresource="status")
 
 
-async def add_machine(gateway: Gateway, namespace: str, name: str, provider: str) -> None:
-    """Create a machine of realistic size."""
-    body = builders.scheduled_machine(name)
-    body["metadata"]["labels"] = {"team": "rates", "floor": namespace}
-    body["spec"]["schedule"]["name"] = provider
-    body["spec"]["nodeTaints"] = [{"key": "spot", "value": "true", "effect": "NoSchedule"}]
-    await gateway.create(SM, namespace, body)
+def machines_of_init(hosts: Sequence[tuple[str, str, str]]) -> list[Object]:
+    """Return the machines that `init` writes for Cluster API. A host is a namespace, a name and a provider.
+
+    This runs a process, so call it before a measurement begins.
+    """
+    providers = {(namespace, name): provider for namespace, name, provider in hosts}
+    _, machines = sheets.objects((sheets.row_with_address(*key) for key in providers), *sheets.CLUSTER_API)
+    for machine in machines:
+        metadata = machine["metadata"]
+        machine["spec"]["schedule"]["name"] = providers[metadata["namespace"], metadata["name"]]
+    return [sheets.applied(machine) for machine in machines]
+
+
+async def add_machine(gateway: Gateway, machine: Object) -> None:
+    await gateway.create(SM, machine["metadata"]["namespace"], machine)
 
 
 async def fill_records(gateway: Gateway, machines: Iterable[tuple[str, str]]) -> None:
@@ -142,16 +161,7 @@ async def fill_records(gateway: Gateway, machines: Iterable[tuple[str, str]]) ->
     )
 
 
-async def create_host(gateway: Gateway, namespace: str, name: str) -> None:
-    """Create an infrastructure object like the controller's, from an otherwise idle client."""
-    spec = builders.scheduled_machine(name)["spec"]["infrastructureSpec"]["spec"]
-    labels = {"5spot.finos.org/made-by": "a-benchmark", "cluster.x-k8s.io/cluster-name": "grid"}
-    await gateway.create(
-        V1.remote_machines, namespace, {"metadata": {"name": name, "labels": labels}, "spec": spec}
-    )
-
-
-async def join(gateway: Gateway, namespace: str, name: str) -> None:
+async def join(gateway: Gateway, namespace: str, name: str, *, tainted: bool = True) -> None:
     """Add what Cluster API and a kubelet would add to a new Machine: a provider id, and a Ready Node."""
     provider_id = f"k0s://{namespace}/{name}"
     node = f"{namespace}-{name}"
@@ -167,7 +177,7 @@ async def join(gateway: Gateway, namespace: str, name: str) -> None:
                     "kubernetes.io/arch": "amd64",
                 },
             },
-            "spec": {"providerID": provider_id},
+            "spec": {"providerID": provider_id, "taints": _KUBELET_TAINTS if tainted else []},
             "status": {
                 "conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}],
                 "nodeInfo": node_info(node),
@@ -178,6 +188,19 @@ async def join(gateway: Gateway, namespace: str, name: str) -> None:
     await gateway.merge_patch(CAPI_MACHINES, namespace, name, {"spec": {"providerID": provider_id}})
     status = {"phase": "Running", "nodeRef": {"name": node}}
     await gateway.merge_patch(CAPI_MACHINES, namespace, name, {"status": status}, subresource="status")
+
+
+async def await_open_nodes(gateway: Gateway, namespace: str, count: int) -> None:
+    """Wait until this many joined Nodes have lost the taint that awaits their agent's heartbeat."""
+
+    def is_open(node: Object) -> bool:
+        spec = node["spec"]
+        is_ours = spec.get("providerID", "").startswith(f"k0s://{namespace}/")
+        return is_ours and all(taint["key"] != AGENT_TAINT for taint in spec.get("taints", ()))
+
+    async with asyncio.timeout(60 + count):
+        while sum(map(is_open, (await gateway.list(NODES)).each())) != count:  # noqa: ASYNC110 - a server
+            await asyncio.sleep(max(0.05, count / 500))
 
 
 def node_info(node: str) -> dict[str, str]:
@@ -300,14 +323,18 @@ class Running:
         finally:
             os.kill(self.pid, signal.SIGCONT)
 
-    def at_rest(self, seconds: float = 600) -> None:
-        """Wait until the process was idle for two seconds. Do not read its metrics: that would be work."""
+    def at_rest(self, seconds: float = 600, *, agents: int = 0) -> None:
+        """Wait until the process was idle for two seconds, but for the heartbeats of this many agents.
+
+        Do not read its metrics: that would be work.
+        """
+        idle = _IDLE + 0.5 * _HEARTBEAT_SECONDS * agents / RENEW_AFTER
         begun = time.monotonic()
         before, quiet = self.cpu(), 0
         while quiet < 4:
             time.sleep(0.5)
             now = self.cpu()
-            quiet = quiet + 1 if now - before <= _IDLE else 0
+            quiet = quiet + 1 if now - before <= idle else 0
             before = now
             if time.monotonic() - begun > seconds:
                 raise TimeoutError(self.process.log.read_text()[-2000:])
@@ -378,7 +405,7 @@ def await_pool(plane: ControlPlane, hosts: int) -> None:
 
 def pool_writes(plane: ControlPlane) -> int:
     return sum(
-        (event.get("objectRef", {}).get("name"), event["stage"]) == ("5spot-pool", "ResponseComplete")
+        (event.get("objectRef", {}).get("name"), event["stage"]) == (POOL_NAME, "ResponseComplete")
         and event["verb"] in ("create", "patch")
         for event in plane.audit_events()
     )

@@ -1,4 +1,4 @@
-"""Stand-ins for the agents and kubelets of many plain Nodes. They keep only views, to stay cheap.
+"""Stand-ins for the agents and kubelets of many Nodes. They keep only views, to stay cheap.
 
 An agent writes what the sandbox's does, and renews its heartbeat as the real one does. It learns of a change
 from a watch, so it answers sooner, and does not read its Node every ten seconds. A kubelet only ends deleted
@@ -8,7 +8,7 @@ pods: it renews no Lease, and repeats no status.
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 
 import attrs
@@ -26,8 +26,13 @@ from fivespot.core.names import AGENT_CONFIG_PREFIX, AGENT_HEARTBEAT, NODE_AGENT
 from fivespot.core.protocol.heartbeat import RENEW_AFTER
 from fivespot.core.protocol.node_metadata import node_patch
 from tests.bench.fleets import AT_ONCE
+from tests.live.product import ADMINS
+from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.standins.inthread import InThread
 from tests.support.standins.working import Job
 
+AGENTS = "agents"
+"""The user of `running_agents`. The audit log tells its writes from those of a benchmark."""
 POD_STOP_SECONDS = 2
 _CLOCK = SystemClock()
 
@@ -69,6 +74,15 @@ def agents(gateway: Gateway, heartbeats: Counter[str]) -> Iterator[Job]:
     yield nodes.run()
     yield configs.run()
     yield _work(queue, write)
+
+
+@contextmanager
+def running_agents(plane: ControlPlane) -> Iterator[Counter[str]]:
+    """Run the agents of all Nodes in a thread. Yield the count of each one's writes."""
+    heartbeats: Counter[str] = Counter()
+    access = plane.kubeconfig(AGENTS, ADMINS)
+    with InThread(access, access, lambda gateway, _: agents(gateway, heartbeats)):
+        yield heartbeats
 
 
 def kubelets(gateway: Gateway, namespace: str) -> Iterator[Job]:

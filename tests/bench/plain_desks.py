@@ -1,12 +1,11 @@
 """Create plain Nodes with their machines, and count the closed ones."""
 
-import json
 from collections.abc import Mapping, Sequence
 from functools import partial
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, Object
-from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, LAST_APPLIED
+from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL
 from tests.bench import fleets, sheets
 from tests.live import product
 from tests.support import builders
@@ -37,14 +36,8 @@ async def add_fleet(gateway: Gateway, rows: Sequence[Mapping[str, str]]) -> None
     await fleets.in_parallel(partial(add_closed_node, gateway, row["node"]) for row in rows)
     for resource, manifests in ((fleets.PROVIDERS, schedules), (fleets.SM, machines)):
         await fleets.in_parallel(
-            partial(gateway.create, resource, "default", _applied(it)) for it in manifests
+            partial(gateway.create, resource, "default", sheets.applied(it)) for it in manifests
         )
-
-
-def _applied(manifest: Object) -> Object:
-    return manifest | {
-        "metadata": manifest["metadata"] | {"annotations": {LAST_APPLIED: json.dumps(manifest)}}
-    }
 
 
 async def add_desk(gateway: Gateway, name: str) -> None:

@@ -15,7 +15,6 @@ import attrs
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, PODS, Object, Resource
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES as CAPI_MACHINES
-from fivespot.cli.sandbox.local_cluster.crds import CLUSTER_API
 from fivespot.core.names import CLOSED_TAINT, CONSENT_LABEL, RECLAIM_REASON, RECLAIM_REQUESTED
 from fivespot.core.protocol.features import UNLOCK
 from tests.bench import crowds, fleets
@@ -48,8 +47,7 @@ spec: {policyName: keep-machines, validationActions: [Deny]}
 
 def install(plane: ControlPlane) -> None:
     """Install the CRDs, in the versions that `init` names."""
-    providers = [(group, "v1beta2", kind, plural) for group, _, kind, plural in crds.PROVIDERS]
-    crds.install(plane, (*CLUSTER_API, *providers))
+    crds.install(plane, fleets.KINDS)
     product.install(plane)
     plane.kubectl("apply", "-f", "-", input=_KEEP_MACHINES)
 
@@ -86,7 +84,8 @@ class Room:
             await fleets.say(gateway, NAMESPACE, "out-of-hours", active=True, lasts=timedelta(hours=9.5))
             if not self.is_plain:
                 await crowd.all_there()
-                await fleets.in_parallel(partial(fleets.join, gateway, NAMESPACE, it) for it in self.machines)
+                join = partial(fleets.join, gateway, NAMESPACE, tainted=False)
+                await fleets.in_parallel(partial(join, name) for name in self.machines)
         words = [UNLOCK.heartbeat_word, *AWAY] if self.is_plain else []
         await asyncio.to_thread(running.wait, bool)
         async with asyncio.timeout(120):

@@ -1,4 +1,4 @@
-"""New machines in an open window, by our controller and by a bare one, which take turns.
+"""New machines of `init` in an open window, by our controller and by a bare one, which take turns.
 
 Both run while the objects are created: one after another as by `kubectl apply`, or eight at once. The bare
 one sends only a finalizer and three creates. The target for the last Machine is 1.5 times its time.
@@ -62,7 +62,9 @@ def test_new_machines_to_machines(plane, running, count, at_once):  # noqa: F811
 
 async def one_turn(plane, running, namespace, count, at_once, worker):  # noqa: F811 - the fixtures
     """Create the machines while `worker` works. Then let our controller delete them."""
-    names, sent = [f"box-{number}" for number in range(count)], {}
+    machines = {machine["metadata"]["name"]: machine for machine in crowds.machines(namespace, count)}
+    names = list(machines)
+    sent = {}
     async with (
         await Gateway.connect(kubeconfig=plane.admin_kubeconfig) as gateway,
         crowds.followed(gateway, namespace, count) as crowd,
@@ -71,9 +73,9 @@ async def one_turn(plane, running, namespace, count, at_once, worker):  # noqa: 
         async def add(some):
             for name in some:
                 sent[name] = time.monotonic()
-                await fleets.add_machine(gateway, namespace, name, crowds.PROVIDER)
+                await fleets.add_machine(gateway, machines[name])
 
-        await crowds.populate(gateway, plane, namespace, 0)
+        await crowds.prepare(gateway, plane, namespace)
         await fleets.say(gateway, namespace, crowds.PROVIDER, active=True, lasts=timedelta(hours=2))
         await asyncio.to_thread(running.at_rest)
         with worker:

@@ -3,6 +3,8 @@
 Measured are the time from the provider's change to the CAPI Machines, the time from the kill switch to the
 deletion request, the requests of a machine's whole day, and the load of a thousand idle machines.
 
+The machines are those that `init` writes, and `hosts.py` has the agents of their Nodes.
+
 A bare client sends the same creates. For kill switches and reclaims, a bare controller does the same work; in
 a reclaim, both cordon the Node and list its pods live. Times and ratios are each the median of the rounds, so
 a ratio need not be that of the two times.
@@ -38,7 +40,7 @@ from tests.bench.crowd_timing import (
 from tests.bench.crowds import Crowd
 from tests.live.product import CONTROLLER, IN_CHILD
 from tests.support.controlplane.controlplane import ControlPlane
-from tests.support.k0smotron.releases import V1
+from tests.support.k0smotron.releases import V2
 
 __all__ = ["plane", "running"]  # fixtures
 
@@ -96,7 +98,7 @@ def test_flip_to_machines(plane: ControlPlane, running: fleets.Running, count: i
 async def created(crowd: Crowd) -> dict[str, list[tuple[Resource, Object]]]:
     """Return the three objects of each machine as the controller has created them, in its order."""
     found: dict[str, list[tuple[Resource, Object]]] = {}
-    for kind in (V1.configs, V1.remote_machines, CAPI_MACHINES):
+    for kind in (V2.configs, V2.remote_machines, CAPI_MACHINES):
         for item in (await crowd.gateway.list(kind, crowd.namespace)).each():
             sent = ("name", "labels", "annotations", "ownerReferences")
             metadata = {field: value for field, value in item["metadata"].items() if field in sent}
@@ -206,7 +208,7 @@ def test_kill_switches_while_a_thousand_machines_open(plane: ControlPlane, runni
 
 @pytest.mark.parametrize(("pods", "when"), [(0, "soon"), (0, "later"), (5, "later")])
 def test_reclaims_of_twenty_nodes(plane: ControlPlane, running: fleets.Running, pods: int, when: str) -> None:
-    """The Nodes get their requests one after another: as soon as all are Active, or after a rest."""
+    """The Nodes get their requests one after another: as soon as all are open, or after a rest."""
     count, name = 20, f"reclaimed-{when}-{pods}"
 
     story = partial(reclaim_all, running, pods=pods, soon=when == "soon")
@@ -254,6 +256,7 @@ def test_the_requests_of_one_day(plane: ControlPlane, running: fleets.Running) -
             [lambda n=n: fleets.join(crowd.gateway, namespace, f"box-{n}") for n in range(count)]
         )
         await asyncio.to_thread(running.wait, lambda found: found.get("fivespot_machines_active") == count)
+        await fleets.await_open_nodes(crowd.gateway, namespace, count)
         await at_rest(running)
         opened = calls(plane, since)
         since = datetime.now(UTC)

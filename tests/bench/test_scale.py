@@ -3,24 +3,29 @@
 This takes about half an hour, most of which the API server needs for a hundred thousand writes. No test fails
 because of a time. They fail if an idle controller writes, or if a machine is not handled.
 
+The machines are those that `init` writes for Cluster API, and `hosts.py` has the agents of their Nodes.
+
 The API server shares the cores, so the times are processor time. They include the benchmark's scrapes. A MB
 has 2^20 bytes.
 """
 
 import asyncio
 import json
+import os
 import signal
 import statistics
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from tests.bench import crowds, fleets
+from fivespot.core.protocol.heartbeat import RENEW_AFTER
+from tests.bench import crowds, fleets, hosts
 from tests.bench.fleets import SM, Fleet, Running, in_parallel
 from tests.live import product
 from tests.live.product import CONTROLLER, IN_CHILD
@@ -28,11 +33,14 @@ from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.standins import crds
 
-FLEET = Fleet(namespaces=20, providers=500, machines=10_000)
-CROWD, CROWD_NAMESPACE = 1000, "crowd"
+_SIZE = os.environ.get("FIVESPOT_BENCH_MACHINES")
+SIZES = [int(_SIZE)] if _SIZE else [1000, 10_000]
+FLEET = Fleet(namespaces=max(1, SIZES[-1] // 500), providers=max(1, SIZES[-1] // 20), machines=SIZES[-1])
+CROWD = max(1, FLEET.machines // 10)
+CROWD_NAMESPACE = "crowd"
 INACTIVE = 'fivespot_machines_by_phase{phase="Inactive"}'
 FLIPS = 5
-REST_SECONDS = 60
+REST_SECONDS = float(os.environ.get("FIVESPOT_BENCH_REST", RENEW_AFTER))
 _WRITES = ("create", "patch", "delete")
 
 pytestmark = pytest.mark.timeout(3600)
@@ -42,7 +50,7 @@ pytestmark = pytest.mark.timeout(3600)
 def plane(start_control_plane: StartControlPlane) -> Iterator[ControlPlane]:
     """Start a control plane with the fleet, which no controller has seen yet."""
     plane = start_control_plane()
-    crds.install(plane)
+    crds.install(plane, fleets.KINDS)
     product.install(plane)
     begun = time.monotonic()
     asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, FLEET)))
@@ -56,13 +64,15 @@ async def _with_gateway(plane: ControlPlane, work: Callable[[Gateway], Awaitable
         await work(gateway)
 
 
-def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLEET.machines) -> None:
-    """Return the time from start to the last reconcile, and memory, CPU and requests of the idle process."""
+def _restarted(
+    plane: ControlPlane, folder: Path, what: str, machines: int = FLEET.machines, agents: int = 0
+) -> None:
+    """Print the time from start to the last reconcile, and memory, CPU and requests of the idle process."""
     before = len(_requests(plane))
     with fleets.controller(plane, folder, "--no-leader-elect") as running:
         begun = time.monotonic()
         running.wait(fleets.all_passed(machines), 1800)
-        running.at_rest()
+        running.at_rest(agents=agents)
         took, writes = time.monotonic() - begun, [it for it in _requests(plane)[before:] if it[0] in _WRITES]
         print(f"{what}: start to rest {took:.1f} s, CPU {running.cpu():.1f} s, {running.memory_text()}")
         assert not Counter(writes)
@@ -73,7 +83,7 @@ def _restarted(plane: ControlPlane, folder: Path, what: str, machines: int = FLE
         found = _requests(plane)[requests:]
         used = (running.cpu() - cpu) / REST_SECONDS
         print(
-            f"{what}: at rest for {REST_SECONDS} s: {len(found)} requests answered, "
+            f"{what}: at rest for {REST_SECONDS:.0f} s: {len(found)} requests answered, "
             f"{running.passes() - passes:.0f} passes, "
             f"CPU {100 * used:.2f} %, {running.memory_text()}"
         )
@@ -116,14 +126,17 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
     _restarted(plane, tmp_path, "all with Machines and hosts")
 
 
-@pytest.mark.parametrize("machines", [1000, 10_000])
+@pytest.mark.parametrize("machines", SIZES)
 def test_machines_with_their_nodes(
     start_control_plane: StartControlPlane, tmp_path: Path, machines: int
 ) -> None:
-    """All Nodes are in one child cluster, because the same server is every child. All records are full."""
-    fleet = Fleet(namespaces=1, providers=machines // 20, machines=machines)
-    with start_control_plane() as plane:
-        crds.install(plane)
+    """All Nodes are in one child cluster, because the same server is every child. All records are full.
+
+    The hosts are lent, and then their window closes.
+    """
+    fleet = Fleet(namespaces=1, providers=max(1, machines // 20), machines=machines)
+    with start_control_plane() as plane, hosts.running_agents(plane) as heartbeats:
+        crds.install(plane, fleets.KINDS)
         product.install(plane)
         _restarted(plane, tmp_path, "no machines", 0)
         asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, fleet)))
@@ -137,11 +150,21 @@ def test_machines_with_their_nodes(
             plane.send_signal("kube-controller-manager", signal.SIGSTOP)
             asyncio.run(_with_gateway(plane, lambda gateway: _join_all(gateway, fleet)))
             running.wait(fleets.in_phase("Active", machines), 1800)
-            running.at_rest(1800)
+            opened = partial(fleets.await_open_nodes, namespace=fleet.namespace(0), count=machines)
+            asyncio.run(_with_gateway(plane, opened))
+            running.at_rest(1800, agents=machines)
             fleets.await_pool(plane, machines)
             print(f"{machines} active, with their Nodes: {running.memory_text()}")
             print(f"{fleets.pool_writes(plane)} writes of the pool (target for 1,000 hosts: 20)")
-        _restarted(plane, tmp_path, f"{machines} active, with Machines, hosts and Nodes", machines)
+        heartbeats.clear()
+        _restarted(plane, tmp_path, f"{machines} active, with Machines, hosts and Nodes", machines, machines)
+        print(f"the agents wrote {heartbeats.copy().total()} heartbeats during this restart and rest")
+        with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
+            running.wait(fleets.all_passed(machines), 1800)
+            asyncio.run(_with_gateway(plane, lambda gateway: _say_all(gateway, fleet, active=False)))
+            took = running.wait(fleets.in_phase("Inactive", machines), 1800)
+            print(f"{machines} closed again: {took:.0f} s, {running.memory_text()}")
+            assert _count_of_machines(plane) == 0
         plane.send_signal("kube-controller-manager", signal.SIGCONT)
 
 
