@@ -17,11 +17,11 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import EVENTS, NODES, Object
+from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, NODES, Object
 from fivespot.core.names import CONSENT_LABEL
 from tests.adapters.node.started import running, unique
 from tests.bench import fleets, hosts, sheets
-from tests.bench.plain_desks import add_desk, add_fleet, count_closed, plain_machine
+from tests.bench.plain_desks import add_fleet, count_closed, plain_machine
 from tests.live import managed, product
 from tests.live.desk import NAME, NAMESPACE, KubeletDesk, desk
 from tests.live.product import ADMINS, CONTROLLER
@@ -30,7 +30,6 @@ from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_for_exits, wait_until
 from tests.support.node.binaries import NodePrograms
-from tests.support.standins.inthread import InThread
 
 COUNT, ROUNDS = 100, 3
 POOL = 1000
@@ -38,18 +37,19 @@ PODS, TURNS = 10, 3
 
 pytestmark = pytest.mark.timeout(1800)
 
-_RESOURCES = {resource.plural: resource for resource in (NODES, EVENTS, fleets.SM)}
+_RESOURCES = {resource.plural: resource for resource in (NODES, CONFIG_MAPS, EVENTS, fleets.SM)}
+_USERS = [CONTROLLER, hosts.AGENTS]
 _WITH_BODIES = {
     "apiVersion": "audit.k8s.io/v1",
     "kind": "Policy",
     "omitStages": ["RequestReceived"],
-    "rules": [{"level": "Request", "users": [CONTROLLER]}, {"level": "Metadata"}],
+    "rules": [{"level": "Request", "users": _USERS}, {"level": "Metadata"}],
 }
 
 
 @pytest.fixture
 def plane(start_control_plane: StartControlPlane, tmp_path: Path) -> Iterator[ControlPlane]:
-    """A control plane that logs the controller's requests whole. Its Nodes stay Ready without kubelets."""
+    """A control plane that logs the bodies of our requests. Its Nodes stay Ready without kubelets."""
     (policy := tmp_path / "audit.json").write_text(json.dumps(_WITH_BODIES))
     with start_control_plane(
         extra_apiserver_args=[f"--audit-policy-file={policy}"], controllers=["serviceaccount-controller"]
@@ -59,30 +59,32 @@ def plane(start_control_plane: StartControlPlane, tmp_path: Path) -> Iterator[Co
 
 
 def test_a_hundred_nodes_open(plane: ControlPlane, tmp_path: Path) -> None:
-    """The machines have no agent, whose scan would be waited for.
+    """The fleet is that of `init`, so each Node opens when its agent has answered.
 
-    The bare client repeats the controller's requests of the same round, for eight Nodes at once, in the
-    controller's account. It needs no watch and decides nothing. Watches do not count; Events do. Both times
-    come from the audit log: the controller's begins with the provider's change.
+    The bare client repeats the requests of the controller and the agents in the same round, for eight objects
+    at once, in the controller's account. It needs no watch and decides nothing. Watches do not count; Events
+    do. Both times come from the audit log: the controller's begins with the provider's change.
     """
     took: dict[str, list[tuple[float, float]]] = defaultdict(list)
     counted: dict[str, Counter[str]] = defaultdict(Counter)
 
     async def rounds(controller: fleets.Running, admin: Gateway, bare: Gateway) -> None:
         async def turn_to(phase: str) -> None:
-            await fleets.say(admin, "default", "nights", active=phase == "Active")
+            await fleets.say(admin, "default", sheets.STOCK_SCHEDULE, active=phase == "Active")
             # Each scrape of the metrics would take the controller's time.
             await asyncio.to_thread(controller.at_rest)
             await asyncio.to_thread(controller.wait, fleets.in_phase(phase, COUNT))
             wanted = 0 if phase == "Active" else COUNT
             wait_until(lambda: count_closed(plane) == wanted, seconds=60, what=f"{wanted} Nodes are closed")
 
-        await fleets.add_provider(admin, "default", "nights")
-        await fleets.in_parallel(lambda n=n: add_desk(admin, f"desk-{n}") for n in range(COUNT))
+        await add_fleet(admin, [sheets.row(f"desk-{n}") for n in range(COUNT)])
         await turn_to("Inactive")
         for _ in range(ROUNDS):
-            begun = datetime.now(UTC)
-            await turn_to("Active")
+            # The agents end before the bare client's turn, which would otherwise have their writes twice.
+            with hosts.running_agents(plane):
+                await asyncio.to_thread(controller.at_rest)
+                begun = datetime.now(UTC)
+                await turn_to("Active")
             sent = requests_since(plane, begun)
             opened = max(answered(request) for request in sent if request["objectRef"]["resource"] == "nodes")
             for what, requests in (
@@ -137,22 +139,22 @@ def test_pool_while_a_thousand_nodes_open(plane: ControlPlane, tmp_path: Path) -
                 f"\n{POOL:,} Nodes open: {fleets.pool_writes(plane) - before} writes of the pool (target 20)"
             )
 
-    access = plane.admin_kubeconfig
     with (
-        InThread(access, access, lambda gateway, _: hosts.agents(gateway, Counter())),
+        hosts.running_agents(plane),
         fleets.controller(plane, tmp_path, "--no-leader-elect") as controller,
     ):
         asyncio.run(scenario(controller))
 
 
 def requests_since(plane: ControlPlane, since: datetime) -> list[Object]:
-    """Return the successful requests of the controller's account, without watches."""
+    """Return the successful requests of controller and agents, except lists, watches and pool writes."""
     return [
         event
         for event in plane.audit_events()
-        if event["user"].get("username") == CONTROLLER
-        and event["verb"] != "watch"
+        if event["user"].get("username") in _USERS
+        and event["verb"] not in ("list", "watch")
         and event.get("objectRef", {}).get("resource") in _RESOURCES
+        and event["objectRef"].get("name") != fleets.POOL_NAME
         and event["responseStatus"]["code"] < 300
         and datetime.fromisoformat(event["requestReceivedTimestamp"]) >= since
     ]
