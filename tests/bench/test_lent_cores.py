@@ -1,8 +1,8 @@
 """How many of the lent cores the manual's Job uses, with the real scheduler and Job controller.
 
 The Job waits with one index for each core. One desk opens, and gets its pods. Then the others open in a
-random order. A minute after the last one, at least 90 % of the cores should have a pod. The Nodes have no
-kubelets.
+random order. A minute after the last one, at least 90 % of the cores should have a pod. The fleet is that
+of `init`, with a schedule for each desk. The Nodes have no kubelets, and `hosts.py` has their agents.
 """
 
 import asyncio
@@ -16,8 +16,8 @@ import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES
-from tests.bench import fleets
-from tests.bench.plain_desks import add_desk, count_closed
+from tests.bench import fleets, hosts, sheets
+from tests.bench.plain_desks import add_fleet, count_closed
 from tests.live import product
 from tests.live.shipped_jobs import shipped, with_cpu_request
 from tests.support.controlplane.controlplane import ControlPlane
@@ -44,6 +44,7 @@ def test_job_uses_the_lent_cores(
     with (
         start_control_plane(controllers=["serviceaccount-controller", "job-controller"]) as plane,
         Scheduler(plane, node_programs),
+        hosts.running_agents(plane),
     ):
         product.install(plane)
         with fleets.controller(plane, tmp_path, "--no-leader-elect") as controller:
@@ -63,9 +64,9 @@ def test_job_uses_the_lent_cores(
 
 async def add_desks(plane: ControlPlane, room: dict[str, str]) -> None:
     async with await Gateway.connect(kubeconfig=plane.admin_kubeconfig) as admin:
+        await add_fleet(admin, [sheets.row(name) for name in DESKS])
         for name in DESKS:
             await fleets.add_provider(admin, "default", name)
-            await add_desk(admin, name)
             await admin.merge_patch(fleets.SM, "default", name, {"spec": {"schedule": {"name": name}}})
             await admin.merge_patch(NODES, None, name, {"status": {"allocatable": room}}, "status")
 
