@@ -26,9 +26,11 @@ class Urgency(IntEnum):
     """The kill switch and reclaims: a person waits for the host."""
     REMOVAL = 1
     """Removals that are due or under way: they have deadlines."""
-    CHANGE = 2
+    OPENING = 2
+    """Nodes that are about to open. Behind a whole fleet, their agents' replies would expire."""
+    CHANGE = 3
     """Machines with a known change, such as a new answer of their provider."""
-    ROUTINE = 3
+    ROUTINE = 4
     """Machines without a known change, as after a start, and new ones that only lack their report."""
 
 
@@ -56,6 +58,8 @@ def urgency_of(
         return Urgency.REMOVAL
     if has_host and (_may_have_to_leave(machine, provider) or is_host_stopping(node)):
         return Urgency.REMOVAL
+    if changed and objects_show_loan and node is not None and way_of(machine).is_idle(machine, node):
+        return Urgency.OPENING
     # If the CAPI Machine exists and the status does not say so yet, only a status write is left to do. No
     # host waits for that write, so it is routine.
     only_status_lags = created and not is_lent(status)

@@ -13,8 +13,9 @@ from fivespot.core.protocol.request import KEEP_REASON, reason_by_hand
 from fivespot.core.times.instant import format_instant
 from tests.core.decision.machine_gauges import gauges
 from tests.faults.away_desk import beat, lend, marks, plain_only, request, run, say
+from tests.support.faultyapi.faults import Delay
 from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE
-from tests.support.site.lab import Lab, lab
+from tests.support.site.lab import Lab, lab, story_of_a_lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
 from tests.support.site.virtual_time import VirtualClock, run_virtually
 
@@ -230,3 +231,22 @@ def test_explicit_rejoin_outranks_the_implied_away_for(rejoin, away_for, is_rele
         assert desk.is_open is is_released
 
     run(story, awayFor=away_for, onUnlock=True, **rejoin)
+
+
+@pytest.mark.quick(0)
+@plain_only
+@story_of_a_lab
+async def test_opening_is_not_called_off_behind_a_large_fleet(here: Lab) -> None:
+    desks = [PlainNode(here, f"desk-{number}") for number in range(80)]
+    await here.start_controller()
+    for desk in desks:
+        desk.add_machine(killIfCommands=[PROGRAM], reclaim={"awayFor": "10m"})
+    await here.rest(5)
+    # So slow a server takes as long for these desks as a quick one for thousands.
+    here.management.faults.add(Delay(20), verb="patch", resource="nodes", times=None)
+    while not all(desk.is_open for desk in desks):
+        for desk in desks:
+            if names.AGENT_HEARTBEAT not in marks(desk.body):
+                desk.change(annotations=beat(here, desk.body, *AWAY))
+        await here.rest(5)
+        assert "ShuttingDown" not in {here.phase(desk.name) for desk in desks}

@@ -224,7 +224,7 @@ class Queue[K: Hashable]:
 
 
 def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
-    return tenant, min(urgency, Urgency.CHANGE)  # ROUTINE, the highest value, counts as CHANGE
+    return tenant, urgency if urgency <= Urgency.REMOVAL else Urgency.CHANGE
 
 
 class _Appointments[K: Hashable, W: (float, datetime)]:
