@@ -15,7 +15,7 @@ class PodNeed(IntEnum):
     MONITOR = 0
     """The Node is closed. A pod may still arrive there."""
     DRAIN = 1
-    """The pods have to leave, and nobody waits for that."""
+    """The pods have to leave, but no person waits for the host."""
     STOP = 2
     """The owner waits for the host or for its memory, or the host waits to sleep."""
     RECLAIM = 3

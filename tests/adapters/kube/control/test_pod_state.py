@@ -1,4 +1,4 @@
-"""Lists of single Nodes and one watch for all add up to the server's pods, in whichever order they arrive."""
+"""The lists and the watch give the pods of the server, in whichever order they arrive."""
 
 from random import Random
 
