@@ -21,7 +21,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import NODES, SECRETS, Object, Resource
 from fivespot.cli.sandbox.local_cluster.clusterapi import MACHINES as CAPI_MACHINES
 from fivespot.cli.sandbox.local_cluster.crds import CLUSTER_API
-from fivespot.core.names import AGENT_TAINT
+from fivespot.core.names import AGENT_TAINT, POOL_CONFIG_MAP
 from fivespot.core.protocol.heartbeat import RENEW_AFTER
 from fivespot.core.times.instant import format_instant
 from tests.bench import sheets
@@ -47,7 +47,6 @@ KINDS = (*CLUSTER_API, *((group, "v1beta2", kind, plural) for group, _, kind, pl
 """The kinds of Cluster API and k0smotron, in the versions that `init` names."""
 AT_ONCE = 8
 """Requests in flight. More would not make a real API server faster."""
-POOL_NAME = "5spot-pool"
 POOL_SECONDS = 70
 """The pool has the last change after this time. Until then, an idle or new controller may still write it."""
 _IDLE = 0.03
@@ -405,7 +404,7 @@ def await_pool(plane: ControlPlane, hosts: int) -> None:
 
 def pool_writes(plane: ControlPlane) -> int:
     return sum(
-        (event.get("objectRef", {}).get("name"), event["stage"]) == (POOL_NAME, "ResponseComplete")
+        (event.get("objectRef", {}).get("name"), event["stage"]) == (POOL_CONFIG_MAP, "ResponseComplete")
         and event["verb"] in ("create", "patch")
         for event in plane.audit_events()
     )

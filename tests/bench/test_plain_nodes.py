@@ -18,7 +18,7 @@ import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, NODES, Object
-from fivespot.core.names import CONSENT_LABEL
+from fivespot.core.names import CONSENT_LABEL, POOL_CONFIG_MAP
 from tests.adapters.node.started import running, unique
 from tests.bench import fleets, hosts, sheets
 from tests.bench.plain_desks import add_fleet, count_closed, plain_machine
@@ -154,7 +154,7 @@ def requests_since(plane: ControlPlane, since: datetime) -> list[Object]:
         if event["user"].get("username") in _USERS
         and event["verb"] not in ("list", "watch")
         and event.get("objectRef", {}).get("resource") in _RESOURCES
-        and event["objectRef"].get("name") != fleets.POOL_NAME
+        and event["objectRef"].get("name") != POOL_CONFIG_MAP
         and event["responseStatus"]["code"] < 300
         and datetime.fromisoformat(event["requestReceivedTimestamp"]) >= since
     ]
