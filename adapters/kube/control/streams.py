@@ -30,6 +30,7 @@ from fivespot.core.decision.observation import (
     DependentView,
     MachineView,
     NodeView,
+    PodView,
     ProviderView,
     lookup_keys_of,
 )
@@ -245,7 +246,12 @@ def secret_stream(namespace: str, name: str) -> WatchSpec[Object]:
 
 _PROVIDER: Final = known(reading.read_provider)
 _DEPENDENT: Final = known(reading.read_dependent)
-read_pod: Final = known(reading.read_pod)
+_POD: Final = known(reading.read_pod)
+
+
+def known_pod(item: Object) -> Known[PodView]:
+    """Return the view of a pod, or Unknown if it cannot be decoded."""
+    return _POD(item, None)
 
 
 def cached_view[T](reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:

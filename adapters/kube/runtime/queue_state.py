@@ -224,6 +224,7 @@ class Queue[K: Hashable]:
 
 
 def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
+    """All keys of a tenant that are less urgent than a removal are one flow."""
     return tenant, urgency if urgency <= Urgency.REMOVAL else Urgency.CHANGE
 
 

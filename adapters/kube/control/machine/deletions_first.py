@@ -28,7 +28,7 @@ class DeletionsFirst:
         self._gate_of_reports = UrgentGate()
 
     async def wait_for_turn(self) -> None:
-        """Wait briefly while deletions are expected. Unlike `gate`, this ignores a status that hangs."""
+        """Wait briefly while deletions are expected. `gate` would also wait for any other urgent request."""
         await self._gate_of_reports.wait_for_turn()
 
     def expect(self, key: str) -> None:

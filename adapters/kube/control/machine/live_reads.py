@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.control.machine.children import Child, Children, child_key
 from fivespot.adapters.kube.control.machine.dry_run import SpecChecks
 from fivespot.adapters.kube.control.machine.pods.cache import pods_on
-from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, read_pod, role_stream, unreadable
+from fivespot.adapters.kube.control.streams import CLUSTERS, NODES, known_pod, role_stream, unreadable
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.core.decision.actions import Part, Role
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, all_of, value_of
@@ -102,7 +102,7 @@ async def _list_pods(client: Operations, child: Child, node_name: str, *, machin
         listed = await client.list(resources.PODS, field_selector=pods_on(node_name))
     # This wait does not slow down a reclaim: the requests that delete the other pods have been sent by now.
     await child.daemon_sets.wait_for_checks(machine_key, seconds=0.5)
-    pods = all_of([read_pod(item, None) for item in listed.each()])
+    pods = all_of([known_pod(item) for item in listed.each()])
     return child.daemon_sets.with_daemon_flag_verified(pods)
 
 

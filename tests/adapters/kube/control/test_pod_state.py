@@ -1,4 +1,4 @@
-"""The lists and the watch give the pods of the server, in whichever order they arrive."""
+"""The cache ends up with the server's pods, whether a list arrives before or after a watch event."""
 
 from random import Random
 

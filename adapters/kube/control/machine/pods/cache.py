@@ -48,7 +48,7 @@ class PodCache:
     _needs_by_machine: dict[str, PodNeed] = attrs.field(init=False, factory=dict)
     _needs_by_node: dict[str, PodNeed] = attrs.field(init=False, factory=dict)
     _trusted_until: dict[str, float] = attrs.field(init=False, factory=dict)
-    """The Nodes that were listed while the watch failed. A forbidden watch must not keep their pods alive."""
+    """Until when a Node's list counts although the watch is forbidden, so that we can still end its pods."""
     _lists: PodLists = attrs.field(init=False)
     _watch: PodWatch = attrs.field(init=False)
     _closed: bool = attrs.field(init=False, default=False)
@@ -89,7 +89,7 @@ class PodCache:
         return None if pods is None or self._denied(node) else all_of(list(pods))
 
     def is_pending(self, node: str) -> bool:
-        """Whether `pods` has none for a Node until a list that is queued, and has not failed."""
+        """Whether the pods of a Node are unknown, and its list is queued and has not failed."""
         is_queued = self._lists.queued_need(node) is not None
         return is_queued and self._lists.retries(node) is None and self.pods(node) is None
 

@@ -20,8 +20,10 @@ from fivespot.core.reconcile.pod_need import PodNeed
 
 _LOG: Final = logging.getLogger(__name__)
 _AT_ONCE: Final = {PodNeed.MONITOR: 4, PodNeed.DRAIN: 8, PodNeed.STOP: 128, PodNeed.RECLAIM: 128}
-"""The first two are half of the ordinary and of the reserved request slots. An owner waits for the others."""
+"""The lists that run at a time. Closed Nodes get half of the ordinary request slots, and drains half of the
+reserved ones. Where an owner waits, each urgent worker can have a list."""
 PAUSE_AFTER_BUG: Final = 5.0
+"""Seconds before a list or the watch is repeated after an unexpected exception."""
 
 
 @attrs.define(eq=False)

@@ -17,7 +17,7 @@ import attrs
 
 from fivespot.adapters.kube.client.frames import WatchEvent
 from fivespot.adapters.kube.client.resources import Object
-from fivespot.adapters.kube.control.streams import read_pod
+from fivespot.adapters.kube.control.streams import known_pod
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of, older
 from fivespot.core.decision.knowledge import Known, Present
 from fivespot.core.decision.observation import PodView
@@ -38,7 +38,7 @@ class Listed(Enum):
 
 @attrs.define
 class _Listing:
-    """The watch's version when a list was first sent, and each pod's last event since. None is a deletion."""
+    """The watch's version when a list was first sent, and each pod's last state since: None if deleted."""
 
     watch_version: str | None
     events: dict[Key, tuple[str, Known[PodView] | None]] = attrs.field(factory=dict)
@@ -81,7 +81,7 @@ class PodsByNode:
     _nodes: dict[str, _Node] = attrs.field(init=False, factory=dict)
 
     def follow(self, name: str, *, keeps_succeeded: bool) -> None:
-        """Keep the pods of a Node from its next list on. Pods that are now needed too make it unlisted."""
+        """Keep the pods of a Node from its next list on. To add Succeeded pods, it has to be listed again."""
         node = self._nodes.get(name)
         if node is None or (keeps_succeeded and not node.keeps_succeeded):
             self._nodes[name] = _Node(keeps_succeeded)
@@ -102,7 +102,7 @@ class PodsByNode:
         return None if node is None or node.pods is None else node.pods.values()
 
     def begin_list(self, name: str) -> None:
-        """Keep the events about a Node until a list of it is current. A later try need not be any newer."""
+        """Keep the events about a Node until it is current. A second try keeps those of the first."""
         node = self._nodes[name]
         node.listing = node.listing or _Listing(self.version)
 
@@ -117,7 +117,7 @@ class PodsByNode:
         node = self._nodes[name]
         if (listing := node.listing) is None:
             return Listed.VOID
-        pods = [(key, read_pod(item, None)) for item in items if (key := key_of(item))]
+        pods = [(key, known_pod(item)) for item in items if (key := key_of(item))]
         result = Listed.CURRENT
         if self.version is None:
             self.version = self._first_version = version
@@ -144,7 +144,7 @@ class PodsByNode:
             return None
         if (key := key_of(event.object)) is None:
             return None
-        pod = None if event.type == "DELETED" else read_pod(event.object, None)
+        pod = None if event.type == "DELETED" else known_pod(event.object)
         if node.listing is not None:
             node.listing.events[key] = (version, pod)
         return name if node.takes_event(version) and node.put(key, pod) else None
