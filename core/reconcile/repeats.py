@@ -10,7 +10,8 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision import actions as act
+from fivespot.core.decision.actions import minimal_patch
+from fivespot.core.decision.node.patch import NodeWrite, patch_of
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.reconcile.outcome import StepFailed
 
@@ -25,8 +26,6 @@ _CALM_AFTER: Final = 20.0
 _KINDS: Final = ("taint", "cordon", "annotation", "label")
 """The most important first."""
 
-NodeWrite = act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
-"""The actions on a Node that this back-off may delay. Actions on pods are never delayed."""
 type Key = tuple[str, str]
 """A part of a Node, by kind and name, such as `("label", "a")`."""
 type Changes = Mapping[Key, str | None]
@@ -57,32 +56,16 @@ class Repeats:
 
 def changes_of(action: NodeWrite, node: NodeView) -> Changes:
     """Return the labels, annotations, taints and cordon that an action changes on a Node."""
-    taints: tuple[FoundTaint, ...] | None = None
-    cordoned: bool | None = None
-    labels: Mapping[str, str | None] = {}
-    annotations: Mapping[str, str | None] = {}
-    match action:
-        case act.Cordon() | act.Uncordon():
-            cordoned = isinstance(action, act.Cordon)
-        case act.SetTaints():
-            taints = action.taints
-        case act.SetLabels():
-            labels = action.labels
-        case act.LabelNode():
-            labels = act.minimal_patch(node.labels, action.labels)
-            annotations = act.minimal_patch(node.annotations, action.annotations)
-        case act.ChangeNode():
-            taints = action.taints
-            cordoned = action.cordoned
-            labels = action.labels
-            annotations = action.annotations
+    patch = patch_of(action)
+    labels = minimal_patch(node.labels, patch.labels)
+    annotations = minimal_patch(node.annotations, patch.annotations)
     changes = {("label", key): value for key, value in labels.items()}
     changes |= {("annotation", key): value for key, value in annotations.items()}
-    if cordoned is not None:
-        changes["cordon", ""] = "true" if cordoned else None
-    if taints is not None:
+    if patch.cordoned is not None:
+        changes["cordon", ""] = "true" if patch.cordoned else None
+    if patch.taints is not None:
         old = _taint_values(node.taints)
-        new = _taint_values(taints)
+        new = _taint_values(patch.taints)
         changes |= {("taint", key): new.get(key) for key in old | new if old.get(key) != new.get(key)}
     return changes
 
@@ -151,7 +134,7 @@ class NodeHistory:
 
 
 def _most_important_keys(changes: Changes) -> list[Key]:
-    # Only these keys decide whether a patch waits, so an undone label cannot delay a closing taint.
+    # Only these keys decide whether a patch waits, so an undone label delays no taint and no cordon.
     top_kind = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
     return sorted((kind, name) for kind, name in changes if kind == top_kind)
 

@@ -12,11 +12,11 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.api.common import OwnerReference
+from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.knowledge import Absent, Known, Present
-from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
-from fivespot.core.decision.node.taints import taints_annotation
+from fivespot.core.decision.node.patch import NodeWrite, patched_node
 from fivespot.core.decision.observation import (
     AgentConfigView,
     CapiMachineView,
@@ -31,10 +31,8 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.reading import read_capi_machine, read_dependent
 from fivespot.core.library.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
 from fivespot.core.names import (
-    APPLIED_TAINTS,
     AWAKE_UNTIL_LABEL,
     CAPI_MACHINE_KIND,
-    CORDONED_BY,
     FINALIZER,
     HOST_IN_USE,
     NODE_CLUSTER_NAMESPACE,
@@ -100,7 +98,7 @@ class FakeCluster:
             case act.AddFinalizer() | act.RemoveFinalizer():
                 self._set_finalizer(add=isinstance(action, act.AddFinalizer))
             case act.CopyHold():
-                annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
+                annotations = merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
                 self.machine = _with_metadata(self.machine, annotations=annotations)
             case act.ForgetHost() | act.SetCleanUpCommands() if self.infrastructure is not None:
                 self.infrastructure = _patched_remote_machine(self.infrastructure, action)
@@ -116,8 +114,6 @@ class FakeCluster:
                 self.pods = tuple(pod for pod in self.pods if pod.uid != action.uid)
             case act.AdoptOwner():
                 self._adopt(action)
-            case act.ChangeNode() if self.node is not None:
-                self._change_node(self.node, action)
             case _:
                 self._perform_on_node(action)
         if _concerns_agent(action):
@@ -157,8 +153,8 @@ class FakeCluster:
 
     def _patch_machine(self, labels: Mapping[str, str | None], annotations: Mapping[str, str | None]) -> None:
         if self.capi is not None:
-            labelled = _merged(self.capi.metadata.labels, labels)
-            annotated = _merged(self.capi.metadata.annotations, annotations)
+            labelled = merged(self.capi.metadata.labels, labels)
+            annotated = merged(self.capi.metadata.annotations, annotations)
             self.capi = _with_metadata(self.capi, labels=labelled, annotations=annotated)
 
     def _adopt(self, action: act.AdoptOwner) -> None:
@@ -176,26 +172,9 @@ class FakeCluster:
     def _perform_on_node(self, action: act.Action) -> None:
         if self.node is None:
             return
-        annotations = self.node.annotations
         match action:
-            case act.Cordon():
-                annotated = {**annotations, CORDONED_BY: action.mark}
-                # A cordoned Node loses the labels that say for how many more hours it is lent.
-                labels = _merged(self.node.labels, HOUR_LABELS_REMOVAL)
-                self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated, labels=labels)
-            case act.Uncordon():
-                unmarked = _merged(annotations, {CORDONED_BY: None})
-                self.node = attrs.evolve(self.node, unschedulable=False, annotations=unmarked)
-            case act.SetTaints():
-                applied = taints_annotation(action.applied)
-                annotated = {**annotations, APPLIED_TAINTS: applied}
-                self.node = attrs.evolve(self.node, taints=action.taints, annotations=annotated)
-            case act.SetLabels():
-                self.node = attrs.evolve(self.node, labels=_merged(self.node.labels, action.labels))
-            case act.LabelNode():
-                labels = _merged(self.node.labels, action.labels)
-                annotated = _merged(annotations, action.annotations)
-                self.node = attrs.evolve(self.node, labels=labels, annotations=annotated)
+            case _ if isinstance(action, NodeWrite):
+                self.node = patched_node(self.node, action)
             case act.WriteAgentConfig():
                 self.agent_config = AgentConfigView(
                     uid=action.node_uid,
@@ -211,20 +190,10 @@ class FakeCluster:
                     self.node = None
                     self.pods = ()
             case act.ClearReclaimRequest():
-                self.node = attrs.evolve(
-                    self.node, annotations=_merged(annotations, act.REQUEST_REMOVAL_PATCH)
-                )
+                annotations = merged(self.node.annotations, act.REQUEST_REMOVAL_PATCH)
+                self.node = attrs.evolve(self.node, annotations=annotations)
             case _:
                 pass
-
-    def _change_node(self, node: NodeView, action: act.ChangeNode) -> None:
-        self.node = attrs.evolve(
-            node,
-            taints=node.taints if action.taints is None else action.taints,
-            unschedulable=node.unschedulable if action.cordoned is None else action.cordoned,
-            labels=_merged(node.labels, action.labels),
-            annotations=_merged(node.annotations, action.annotations),
-        )
 
     def run_agent(self, now: datetime) -> None:
         """Write on the Node the heartbeat or the reclaim request that a healthy agent would write."""
@@ -302,7 +271,7 @@ def _patched_remote_machine(
     remote: DependentView, action: act.ForgetHost | act.SetCleanUpCommands
 ) -> DependentView:
     if isinstance(action, act.ForgetHost):
-        annotations = _merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
+        annotations = merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
         return attrs.evolve(_with_metadata(remote, annotations=annotations), host="")
     clean_up = remote.clean_up and attrs.evolve(
         remote.clean_up, commands=action.commands, is_pooled=False, awaits_pool=False
@@ -323,12 +292,6 @@ def _with_metadata[V: (MachineView, CapiMachineView, DependentView)](view: V, **
 
 def _as_known(value: Any) -> Any:
     return Present(value) if value is not None else _CONFIRMED_ABSENT
-
-
-def _merged(current: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
-    """Return labels or annotations after a merge patch, in which None removes a key."""
-    merged = {key: value for key, value in current.items() if key not in changes}
-    return merged | {key: value for key, value in changes.items() if value is not None}
 
 
 def _with_owner(view: DependentView | None, owner: OwnerReference) -> DependentView | None:

@@ -2,10 +2,13 @@
 
 from random import Random
 
+import attrs
 import pytest
 
-from fivespot.core.decision.actions import Cordon, SetTaints
+from fivespot.core.decision.actions import Cordon, SetLabels, SetTaints, Uncordon
+from fivespot.core.decision.node.patch import NodeWrite, patched_node
 from fivespot.core.decision.observation import FoundTaint, NodeView
+from fivespot.core.names import HOURS_LEFT_LABEL
 from fivespot.core.reconcile.repeats import Changes, NodeHistory, changes_of
 from tests.support.sizes import seeds
 
@@ -13,6 +16,8 @@ CORDON = Cordon(node="desk", resource_version="1", mark="ns/desk")
 CLOSE: Changes = {("taint", "closed"): ""}
 OPEN: Changes = {("taint", "closed"): None}
 LABEL: Changes = {("label", "lent"): "true"}
+UNCORDON = Uncordon(node="desk", resource_version="1")
+LENT = NodeView(name="desk", uid="u", labels={HOURS_LEFT_LABEL: "5"})
 
 
 def _fight(
@@ -80,3 +85,30 @@ def test_only_our_own_changes_count() -> None:
     node = NodeView(name="desk", uid="u", taints=(theirs,))
     taint = SetTaints(node="desk", resource_version="1", taints=(theirs, ours), applied=())
     assert changes_of(taint, node) == {("taint", "b:NoSchedule"): ""}
+
+
+@pytest.mark.parametrize("urgent", [False, True])
+def test_cordon_never_waits_for_its_labels_or_its_mark(urgent: bool) -> None:
+    history = NodeHistory("u")
+    changes = changes_of(CORDON, LENT)
+    side_effects = {key: value for key, value in changes.items() if key[0] != "cordon"}
+    assert {kind for kind, _ in side_effects} == {"label", "annotation"}
+    now = _fight(history, side_effects, 11, urgent=urgent)[-1]
+    assert history.waits_until(CORDON, side_effects, now, urgent=urgent) is not None
+    assert _fight(history, changes, 1, now, urgent=urgent) == [now]
+
+
+def test_undone_cordon_waits_although_its_mark_stays() -> None:
+    history = NodeHistory("u")
+    uncordoned = attrs.evolve(patched_node(LENT, CORDON), unschedulable=False)
+    _fight(history, changes_of(CORDON, LENT), 1)
+    assert _fight(history, changes_of(CORDON, uncordoned), 5) == [0, 0, 0, 1, 3]
+
+
+def test_label_that_our_cordon_removed_is_not_undone() -> None:
+    history = NodeHistory("u")
+    node = patched_node(LENT, CORDON)
+    cycle: list[NodeWrite] = [UNCORDON, SetLabels(node="desk", uid="u", labels=LENT.labels), CORDON]
+    for action in cycle * 10:
+        assert _fight(history, changes_of(action, node), 1) == [0]
+        node = patched_node(node, action)

@@ -3,7 +3,7 @@
 import asyncio
 import re
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
@@ -17,16 +17,13 @@ from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metric
 from fivespot.core.agent.config.config_map import FULL_KEY, config_map_data
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.node.labels import HOUR_LABELS_REMOVAL
-from fivespot.core.decision.node.taints import taints_annotation
+from fivespot.core.decision.node.patch import NodeWrite, patch_of
 from fivespot.core.decision.observation import WEBHOOK_PREFIX, BlockedEviction, FoundTaint
 from fivespot.core.names import (
     AGENT_CONFIG_PREFIX,
     AGENT_FIELD_MANAGER,
     AGENT_LABEL,
     AGENT_LABEL_VALUE,
-    APPLIED_TAINTS,
-    CORDONED_BY,
     FIELD_MANAGER,
     OWNER_FIRST_KEY,
     RECLAIM_REQUESTED,
@@ -38,6 +35,7 @@ from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.texts.phrases import one_line
 
 _BUDGET: Final = re.compile(r"disruption budget (\S+) needs")
+_FIELD_MANAGERS: Final = {act.SetTaints: TAINT_FIELD_MANAGER, act.LabelNode: AGENT_FIELD_MANAGER}
 _MAX_WEBHOOK_TEXT: Final = 300
 _NAMESPACE_TERMINATING: Final = "NamespaceTerminating"
 
@@ -50,18 +48,11 @@ class ChildWrites:
     client: Operations
     metrics: Metrics
 
-    async def perform(self, action: act.Action, outcome: Outcome) -> None:  # noqa: C901, PLR0912 - a table
+    async def perform(self, action: act.Action, outcome: Outcome) -> None:
         """Send the request of one action. Add ended pods and blocked evictions to `outcome`."""
         match action:
-            case act.Cordon() | act.Uncordon():
-                await self._set_cordon(action)
-            case act.SetTaints():
-                await self._set_taints(action)
-            case act.SetLabels():
-                patch = {"metadata": {"uid": action.uid, "labels": dict(action.labels)}}
-                await self._patch_node(action.node, patch, FIELD_MANAGER)
-            case act.ChangeNode():
-                await self._change_node(action)
+            case _ if isinstance(action, NodeWrite):
+                await self._patch_node(action)
             case act.EvictPod():
                 await self._evict(action, outcome)
             case act.DeletePod():
@@ -72,10 +63,6 @@ class ChildWrites:
                 await self._write_agent_config(action)
             case act.DeleteAgentConfig():
                 await self._delete_agent_config(action)
-            case act.LabelNode():  # sets or removes the label that makes the agent's DaemonSet run here
-                metadata = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
-                patch = {"metadata": {"uid": action.uid, **metadata}}
-                await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
             case act.DeleteNode():
                 deletion = self.client.delete(NODES, None, action.node, uid=action.uid)
                 await await_deleted(deletion, self.child.nodes, None, action.node, action.uid)
@@ -84,18 +71,11 @@ class ChildWrites:
             case _:
                 raise TypeError(f"no way to perform {action!r}")
 
-    async def _patch_node(self, node: str, patch: Mapping[str, Any], manager: str) -> None:
-        body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
+    async def _patch_node(self, action: NodeWrite) -> None:
+        manager = _FIELD_MANAGERS.get(type(action), FIELD_MANAGER)
+        patch = merge_patch_of(action)
+        body = await self.client.merge_patch(NODES, None, action.node, patch, field_manager=manager)
         self.child.watches.feed(streams.NODES, body)
-
-    async def _set_cordon(self, action: act.Cordon | act.Uncordon) -> None:
-        # In a merge patch, None removes a field.
-        mark = action.mark if isinstance(action, act.Cordon) else None
-        meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
-        # A cordon also removes the labels that say how long the Node stays, such as `hours-left`.
-        meta |= {"labels": dict(HOUR_LABELS_REMOVAL)} if mark else {}
-        patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
-        await self._patch_node(action.node, patch, FIELD_MANAGER)
 
     async def _delete_agent_config(self, action: act.DeleteAgentConfig) -> None:
         name = f"{AGENT_CONFIG_PREFIX}{action.node}"
@@ -129,27 +109,6 @@ class ChildWrites:
                 CONFIG_MAPS, SYSTEM_NAMESPACE, name, body, field_manager=AGENT_FIELD_MANAGER
             )
         self.child.watches.feed(streams.AGENT_CONFIGS, written)
-
-    async def _set_taints(self, action: act.SetTaints) -> None:
-        """The patch replaces the whole list, so the resourceVersion guards other controllers' taints."""
-        taints = [_taint(taint) for taint in action.taints]
-        annotation = taints_annotation(action.applied) if action.applied else None
-        meta = {"resourceVersion": action.resource_version, "annotations": {APPLIED_TAINTS: annotation}}
-        patch = {"spec": {"taints": taints or None}, "metadata": meta}
-        await self._patch_node(action.node, patch, TAINT_FIELD_MANAGER)
-
-    async def _change_node(self, action: act.ChangeNode) -> None:
-        spec: dict[str, Any] = {}
-        if action.taints is not None:
-            spec["taints"] = [_taint(taint) for taint in action.taints] or None
-        if action.cordoned is not None:
-            spec["unschedulable"] = action.cordoned or None
-        meta = {
-            "resourceVersion": action.resource_version,
-            "labels": dict(action.labels),
-            "annotations": dict(action.annotations),
-        }
-        await self._patch_node(action.node, {"spec": spec, "metadata": meta}, FIELD_MANAGER)
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
         """A pod that is already gone counts as deleted, but gets no Event."""
@@ -206,6 +165,27 @@ class ChildWrites:
         patch += [{"op": "remove", "path": path} for path in request]
         body = await self.client.json_patch(NODES, None, action.node.name, patch)
         self.child.watches.feed(streams.NODES, body)
+
+
+def merge_patch_of(action: NodeWrite) -> Object:
+    """Return the body of the action's request, with its precondition. None removes a field."""
+    patch = patch_of(action)
+    spec: Object = {}
+    if patch.taints is not None:
+        spec["taints"] = [_taint(taint) for taint in patch.taints] or None
+    if patch.cordoned is not None:
+        spec["unschedulable"] = patch.cordoned or None
+    meta: Object = {"labels": dict(patch.labels), "annotations": dict(patch.annotations)}
+    if isinstance(action, act.SetLabels | act.LabelNode):
+        return {"metadata": {"uid": action.uid, **_without_empty(meta)}}
+    if not isinstance(action, act.ChangeNode):
+        meta = _without_empty(meta)
+    # The patch replaces the whole list of taints, so the resourceVersion guards those of other controllers.
+    return {"spec": spec, "metadata": {"resourceVersion": action.resource_version, **meta}}
+
+
+def _without_empty(fields: Object) -> Object:
+    return {name: value for name, value in fields.items() if value}
 
 
 def _budget(error: Throttled) -> str:

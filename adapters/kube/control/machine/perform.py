@@ -26,10 +26,11 @@ from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.api import reasons
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Unknown, value_of
+from fivespot.core.decision.node.patch import NodeWrite
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
-from fivespot.core.reconcile.repeats import NodeWrite, changes_of
+from fivespot.core.reconcile.repeats import changes_of
 from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT, URGENT_TIMEOUT, Urgency, urgency_of
 
 
