@@ -14,6 +14,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.owner.ends import ends_of_hold
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim.messages import reclaim_held
 from fivespot.core.decision.reclaim.request import kubectl_release
@@ -78,13 +79,15 @@ class Hold(NamedTuple):
 
 
 def hold_of(machine: MachineView) -> Hold | None:
-    """Return the machine's hold, if `status.message` is the message of that hold; else None."""
+    """Return the machine's hold, if its status reports that hold with the release command; else None."""
     meta = machine.metadata
     record = machine.status.reclaim
     if record is None or record.observed_at is None:
         return None
-    hold = Hold(meta.namespace, meta.name, record.reason, record.observed_at)
-    return hold if hold.message == machine.status.message else None
+    is_reported = reason_of(machine.status) == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
+    if not is_reported or ends_of_hold(machine, record.reason).ends_clause:
+        return None
+    return Hold(meta.namespace, meta.name, record.reason, record.observed_at)
 
 
 class Transition(NamedTuple):

@@ -26,6 +26,7 @@ from fivespot.core.api.machine_status import ScheduledMachineStatus, reason_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
+from fivespot.core.decision.want import messages
 from fivespot.core.library.fleet import Fleet, Machine, Provider
 from fivespot.core.library.simulation.delays import Delays
 from fivespot.core.library.simulation.fake_cluster import FakeCluster
@@ -206,7 +207,7 @@ def _without_schedule(spec: ScheduledMachineSpec, view: MachineView) -> MachineV
     schedule = attrs.evolve(spec.schedule, name=_SCHEDULE_PLACEHOLDER)
     status = view.status
     if (stored := status.spot_schedule) is not None:
-        message = stored.message and stored.message.replace(spec.schedule.label, schedule.label)
+        message = messages.answer(schedule.label, bool(stored.active))
         status = attrs.evolve(
             status,
             spot_schedule=attrs.evolve(stored, held_from=schedule.label, message=message),
