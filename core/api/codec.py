@@ -23,7 +23,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.pruning import pruned
 from fivespot.core.api.schema import schema_of, wire_name
 from fivespot.core.api.validate import problems_of
-from fivespot.core.errors import InvalidSpec, short_repr_for_message
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.public.values import TextEnum
 from fivespot.core.times.instant import format_instant, parse_instant
 
@@ -106,13 +106,18 @@ def _as_invalid_spec(value: Any, model: Any, error: Exception) -> InvalidSpec:
         schema = schema_of(model)
         if problems := problems_of(schema, pruned(schema, value)):
             return problems[0]
-    return InvalidSpec("", value, f"it cannot be read as {model.__name__}: {error}")
+    return InvalidSpec("", value, f"it cannot be read as {model.__name__}")
+
+
+def _wrong_type(value: Any, wanted: str) -> TypeError:
+    """The text can become a remedy, so it has only the type of the value."""
+    return TypeError(f"a value of type {type(value).__name__} is not {wanted}")
 
 
 def _decode_str(value: Any, _: Any) -> str:
     """The hook of cattrs would turn any value into a string."""
     if value.__class__ is not str:
-        raise TypeError(f"{short_repr_for_message(value)} is not a str")
+        raise _wrong_type(value, "a str")
     # Ten thousand machines repeat a few hundred words and their own names.
     return sys.intern(value)
 
@@ -121,7 +126,7 @@ def _decode_int(value: Any, _: Any = None) -> int:
     # JSON does not distinguish 50.0 from 50.
     if value.__class__ is int or (isinstance(value, float) and value.is_integer()):
         return int(value)
-    raise TypeError(f"{short_repr_for_message(value)} is not a whole number")
+    raise _wrong_type(value, "a whole number")
 
 
 def _decode_optional_instant(value: Any) -> datetime | None:
@@ -132,7 +137,7 @@ def _decode_optional_str(value: Any) -> str:
     if value is None:
         return ""
     if value.__class__ is not str:
-        raise TypeError(f"{short_repr_for_message(value)} is not a text")
+        raise _wrong_type(value, "a text")
     return sys.intern(value)
 
 
@@ -140,7 +145,7 @@ def _decode_list(value: Any) -> list[Any]:
     if value is None:
         return []
     if not isinstance(value, list):
-        raise TypeError(f"{short_repr_for_message(value)} is not a list")
+        raise _wrong_type(value, "a list")
     return value
 
 
@@ -160,7 +165,7 @@ def _shared_mapping(items: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
 def _require_mapping(value: Any, _: Any = None) -> Mapping[str, Any]:
     # Compare the class first: isinstance with an abstract class takes longer than the rest of a small object.
     if value.__class__ is not dict and not isinstance(value, Mapping):
-        raise TypeError(f"{short_repr_for_message(value)} is not a mapping")
+        raise _wrong_type(value, "a mapping")
     mapping: Mapping[str, Any] = value
     return mapping
 
@@ -180,7 +185,7 @@ def _decode_bool(value: Any, _: Any) -> bool:
     """The hook of cattrs would read the string "false" as true."""
     if value is True or value is False:
         return value
-    raise TypeError(f"{short_repr_for_message(value)} is not a bool")
+    raise _wrong_type(value, "a bool")
 
 
 def _is_enum(hint: Any) -> bool:

@@ -14,6 +14,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_or
 from fivespot.core.api.common import Condition, condition, in_brief
 from fivespot.core.api.providers import ProviderStatus
+from fivespot.core.api.refusals import without_value
 from fivespot.core.decision.actions import Event, EventType
 from fivespot.core.decision.want.overdue_members import (
     ANSWER_CONFIRMED,
@@ -108,7 +109,7 @@ def _answer(
     logic: Logic | InvalidSpec, inputs: Inputs, now: datetime, clock_trusted_from: datetime | None
 ) -> LogicAnswer:
     if isinstance(logic, InvalidSpec):
-        return LogicAnswer(active=None, reason=reasons.INVALID_SPEC, message=str(logic))
+        return LogicAnswer(active=None, reason=reasons.INVALID_SPEC, message=without_value(logic))
     if clock_trusted_from is not None and now < clock_trusted_from:
         text = f"the clock shows {now:%Y-%m-%d}, which is before this program was built: correct the clock"
         return LogicAnswer(

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.schedules import CapitalMarketsSpec, DateOverride, TimeBasedSpec
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.schedule.dates import Days, days_of, format_day, format_days
+from fivespot.core.schedule.dates import Days, days_of, format_days
 from fivespot.core.times import zones
 
 TIME_BASED: Final = "TimeBasedSpotSchedule"
@@ -26,6 +26,10 @@ class _DatesEntry(NamedTuple):
     days: Days
     override_index: int
     position: int
+
+    @property
+    def field(self) -> str:
+        return f"overrides[{self.override_index}].dates[{self.position}]"
 
 
 def read_spec(kind: object, spec: object) -> ScheduleSpec:
@@ -51,9 +55,9 @@ def _refuse_repeated_dates(overrides: Iterable[DateOverride]) -> None:
     # The date ranges are sorted, so any overlap shows between two neighbours.
     for earlier, later in itertools.pairwise(entries):
         if later.days.first <= earlier.days.last:
-            last_written = max(earlier, later, key=lambda entry: (entry.override_index, entry.position))
+            first, last = sorted((earlier, later), key=lambda entry: (entry.override_index, entry.position))
             raise InvalidSpec(
-                f"overrides[{last_written.override_index}].dates[{last_written.position}]",
-                format_days(last_written.days),
-                f"{format_day(later.days.first)} has an entry already; write at most one per date",
+                last.field,
+                format_days(last.days),
+                f"it shares a date with {first.field}; write at most one entry per date",
             )

@@ -9,8 +9,11 @@ import pytest
 
 from fivespot.adapters.kube.client.errors import AlreadyExists, Conflict, Invalid, NotFound
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, EVENTS, LEASES, NODES, PODS, SECRETS
+from fivespot.adapters.kube.control.machine.management_writes import send_create
+from fivespot.core.decision.actions import Create, Role
 from tests.contract.apis import BUDGETS, Given, contract
 from tests.contract.definitions import BEACONS, GROUP, OLD_WIDGETS, WIDGETS
+from tests.support.builders import ABSENT, changed
 from tests.support.resources import NAMESPACES
 
 
@@ -83,6 +86,18 @@ async def test_invalid_name_is_refused(given: Given) -> None:
     assert refused.value.causes == ("FieldValueInvalid",)
     assert refused.value.details["causes"][0]["field"] == "metadata.name"
     assert (refused.value.details["kind"], refused.value.details["name"]) == ("ConfigMap", "Not A Name")
+
+
+@contract
+async def test_refused_create_has_its_fields_without_values(given: Given) -> None:
+    manifest = {"metadata": {"name": "a", "labels": {"k": "hunter2 !"}}, "spec": {"size": "hunter2"}}
+    for path, field in (("metadata.labels", "spec.size"), ("spec.size", "metadata.labels")):
+        action = Create(
+            role=Role.BOOTSTRAP, name="a", manifest=changed(manifest, {path: ABSENT}), strict=True
+        )
+        with pytest.raises(Invalid, match=field) as refused:
+            await send_create(given.gateway, WIDGETS, given.namespace, action, dry_run=True)
+        assert "hunter2" not in str(refused.value)
 
 
 @contract

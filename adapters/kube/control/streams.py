@@ -20,6 +20,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import scheduled_machine
 from fivespot.core.api.packed import packed
+from fivespot.core.api.refusals import without_value
 from fivespot.core.decision import reading
 from fivespot.core.decision.actions import Role
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
@@ -87,10 +88,11 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
 def _undecodable(item: Object, error: Exception) -> Unknown:
     meta = item["metadata"]
     key = "/".join(filter(None, (meta.get("namespace"), meta["name"])))
+    why = without_value(error) if isinstance(error, InvalidSpec) else str(error)
     _LOG.error(
-        "%s %s cannot be read and is left alone: %s", item.get("kind"), key, error, extra={"object": key}
+        "%s %s cannot be read and is left alone: %s", item.get("kind"), key, why, extra={"object": key}
     )
-    return Unknown(reasons.REFERENCES_INVALID, f"{meta['name']} cannot be decoded: {error}")
+    return Unknown(reasons.REFERENCES_INVALID, f"{meta['name']} cannot be decoded: {why}")
 
 
 def _provider_ids(machine: Known[CapiMachineView]) -> Iterable[str]:

@@ -9,8 +9,8 @@ from typing import Any
 import attrs
 
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.api.codec import decode, decode_metadata, decode_or
-from fivespot.core.api.common import Metadata
+from fivespot.core.api.codec import decode, decode_metadata, decode_or, encode
+from fivespot.core.api.common import OBJECT_NAME, Metadata
 from fivespot.core.api.duration import Duration
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, Kind
 from fivespot.core.api.machine_spec import (
@@ -21,6 +21,7 @@ from fivespot.core.api.machine_spec import (
     SecretKeyReference,
 )
 from fivespot.core.api.machine_status import ScheduledMachineStatus
+from fivespot.core.api.schema import Schema, Type, schema_of
 from fivespot.core.api.validate import problems_of
 from fivespot.core.decision.observation import Intent, MachineView, ProviderView, view_fields_of
 from fivespot.core.decision.reading.fields import mapping_field
@@ -29,6 +30,8 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import FOREGROUND_FINALIZER, ORPHAN_FINALIZER, group_of
 
 _DEFAULTS = Intent()
+_NAME = Schema(type=Type.STRING, bounds=OBJECT_NAME)
+_NO_SECRET = SecretKeyReference(name="")
 
 
 def read_machine(
@@ -150,8 +153,8 @@ def _intent_of_invalid(raw: Any) -> Intent:
     return Intent(
         enabled=read("enabled", bool, _DEFAULTS.enabled),
         kill_switch=read("killSwitch", bool, _DEFAULTS.kill_switch),
-        cluster_name=read("clusterName", str, ""),
-        node_name=read("node", PlainNode, PlainNode(name="")).name,
+        cluster_name=_possible_name(read("clusterName", str, "")),
+        node_name=_possible_name(read("node", PlainNode, PlainNode(name="")).name),
         schedule=_reference_of_invalid(fields.get("schedule")),
         graceful_shutdown_timeout=read("gracefulShutdownTimeout", Duration, default_timeout),
         node_drain_timeout=read("nodeDrainTimeout", Duration, default_timeout),
@@ -159,11 +162,20 @@ def _intent_of_invalid(raw: Any) -> Intent:
         # Either field enables reclaims, even if its content is invalid.
         reclaim_enabled=bool(commands) or isinstance(reclaim, Mapping),
         kubeconfig_secret_ref=(
-            read("kubeconfigSecretRef", SecretKeyReference, SecretKeyReference(name=""))
+            _possible_secret(read("kubeconfigSecretRef", SecretKeyReference, _NO_SECRET))
             if fields.get("kubeconfigSecretRef") is not None
             else None
         ),
     )
+
+
+def _possible_name(text: str) -> str:
+    """Drop a text that no object can have as its name: it finds nothing, and messages would quote it."""
+    return "" if problems_of(_NAME, text) else text
+
+
+def _possible_secret(reference: SecretKeyReference) -> SecretKeyReference:
+    return _NO_SECRET if problems_of(schema_of(SecretKeyReference), encode(reference)) else reference
 
 
 def _reference_of_invalid(raw: Any) -> ScheduleReference | None:

@@ -13,6 +13,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import MOST_CONDITIONS, Condition, condition, in_brief
 from fivespot.core.api.machine_status import Decider
+from fivespot.core.api.refusals import without_value
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Absent, Present, Unknown
@@ -220,7 +221,7 @@ def _references_valid(sources: Sources) -> ConditionState:
     context = sources.context
     obs = sources.context.obs
     if context.machine.problems:
-        return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
+        return ConditionState("False", reasons.REFERENCES_INVALID, without_value(context.machine.problems[0]))
     if context.machine.harm is not None:
         return ConditionState("False", reasons.HARMFUL_RESET, context.machine.harm.refusal)
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:

@@ -413,3 +413,15 @@ def test_host_is_the_normalized_address(spec: dict[str, Any], host: str) -> None
         "spec": spec,
     }
     assert _read(infrastructureSpec=infrastructure).host == host
+
+
+def test_invalid_spec_keeps_each_name_that_an_object_can_have():
+    """The kill switch needs them, also if an older CRD has allowed more."""
+    spec = {
+        "clusterName": "a" * 100,
+        "node": {"name": "pc.lab", "a": 1},
+        "kubeconfigSecretRef": {"name": "k", "a": 1},
+    }
+    intent = reading.read_machine(scheduled_machine(**spec)).intent
+    assert (intent.cluster_name, intent.node_name) == ("a" * 100, "pc.lab")
+    assert intent.kubeconfig_secret_ref.name == "k"

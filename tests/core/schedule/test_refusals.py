@@ -237,7 +237,7 @@ HOURS = {"daysOfWeek": ["mon-fri"], "hoursOfDay": ["9-17"]}
                 "overrides": [{"dates": ["2026-01-01/2026-01-09"]}, {"dates": ["2026-02-01", "2026-01-05"]}],
             },
             "overrides[1].dates[1]",
-            "2026-01-05 has an entry already",
+            "overrides[0].dates[0]",
         ),
         (
             TIME_BASED,

@@ -7,7 +7,7 @@ from typing import Final
 
 from fivespot.adapters.kube.client.errors import AlreadyExists, ApiError, Forbidden, Invalid, KindNotServed
 from fivespot.adapters.kube.client.operations import Operations
-from fivespot.adapters.kube.control.machine.management_writes import resource_for
+from fivespot.adapters.kube.control.machine.management_writes import resource_for, send_create
 from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.actions import Create
 from fivespot.core.decision.cluster_api.manifest import creations
@@ -75,7 +75,7 @@ async def _dry_run_error(client: Operations, namespace: str, create: Create) -> 
     try:
         async with asyncio.timeout(_DRY_RUN_TIMEOUT):
             resource = await resource_for(client, create)
-            await client.create(resource, namespace, create.manifest, strict=create.strict, dry_run=True)
+            await send_create(client, resource, namespace, create, dry_run=True)
     except AlreadyExists:
         pass  # the server checks the name last, so the object has passed all other checks
     except (Invalid, Forbidden, KindNotServed, StepFailed) as error:

@@ -247,7 +247,7 @@ class ProviderController:
             return error.below("spec")
         except Exception as error:  # noqa: BLE001 - one object's unexpected error must not stop the others
             _LOG.exception("unexpected error while reading a spec", extra={"kind": self._kind.name})
-            return InvalidSpec("spec", type(error).__name__, f"it cannot be read: {error}")
+            return InvalidSpec("spec", spec, f"it cannot be read; the log has the {type(error).__name__}")
 
     async def _publish(self, resource: Resource, key: str) -> Result:
         """Reconcile one provider: write its status if that has changed, and return when to run again."""
