@@ -111,7 +111,7 @@ def test_node_that_registers_by_day_is_closed_once(desk: tuple[ControlPlane, Nod
     wait_until(lambda: has_message("any pod may run there"), seconds=60, what="status calls the Node open")
     start_job(plane, node)
     assert_commands_say(plane, f"any pod may run there; to close it: kubectl taint node {NAME}")
-    assert (plane.get("node", NAME)["spec"].keys() & {"taints", "unschedulable"}, runs_job(node)) == (
-        set(),
-        True,
-    )
+    spec = plane.get("node", NAME)["spec"]
+    # Kubernetes gives each new Node this taint, and removes it some seconds after the Node is Ready.
+    taints = {each["key"] for each in spec.get("taints", ())} - {"node.kubernetes.io/not-ready"}
+    assert (taints, spec.get("unschedulable"), runs_job(node)) == (set(), None, True)
