@@ -8,7 +8,7 @@ import click
 
 from fivespot.adapters.help import HintingGroup
 from fivespot.adapters.repeated_options import checked_repeats
-lazy from fivespot.cli.shared.printing.remarks import echo_remark
+lazy from fivespot.cli.shared.remark_log import RemarkLog
 lazy from fivespot.core.public.remarks import warning
 
 
@@ -63,9 +63,8 @@ class LazyGroup(HintingGroup):
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             for option in checked_repeats(ctx, command, rest):
-                echo_remark(
-                    warning("OptionRepeated", option, f"{option} takes one value; only the last one applies")
-                )
+                text = f"{option} takes one value; only the last one applies"
+                ctx.ensure_object(RemarkLog).echo([warning("OptionRepeated", option, text)])
         return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

@@ -15,8 +15,8 @@ from fivespot.adapters.help import keep_words_whole
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.lazy import Lazy, LazyGroup
 from fivespot.cli.shared.printing.terminal import escaped_output
-lazy from fivespot.cli.shared.installation.needed_role import noting_roles
-lazy from fivespot.cli.shared.printing.remarks import RemarkLog, echo_remarks
+lazy from fivespot.cli.shared.installation.rules.roles import command_of
+lazy from fivespot.cli.shared.remark_log import RemarkLog
 lazy from fivespot.core.errors import FivespotError
 
 _NAME = "5spot"
@@ -156,8 +156,8 @@ def run(arguments: list[str], log: RemarkLog | None = None) -> int:
     try:
         with cli.make_context(_NAME, arguments) as context:
             log = context.obj = log or RemarkLog()  # not earlier: --help and --version need not import it
-            with noting_roles(arguments, log):
-                cli.invoke(context)
+            log.command = command_of(arguments)
+            _invoke(context, log)
         if sys.stdout is not None:
             # Flush here: Python's flush at exit may fail, too, but with a message that is not ours.
             sys.stdout.flush()
@@ -184,9 +184,16 @@ def run(arguments: list[str], log: RemarkLog | None = None) -> int:
         return _failed(str(error))
     finally:
         if log is not None:
-            with click.Context(cli, obj=log):  # the command's own context is closed
-                echo_remarks(log.closing())
+            log.close()
     return 0
+
+
+def _invoke(context: click.Context, log: RemarkLog) -> None:
+    try:
+        cli.invoke(context)
+    except (FivespotError, click.ClickException) as error:
+        log.echo_before(error)
+        raise
 
 
 def _failed(message: str) -> int:

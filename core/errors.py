@@ -5,7 +5,7 @@ They do not know the file, line or cluster. The caller that read the document ad
 
 import math
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 _MAX_EXACT_INTEGER = 2**53
 """Every JSON reader keeps integers exact up to here."""
@@ -62,8 +62,25 @@ def as_json_scalar(value: object) -> str | int | float | bool | None:
     )
 
 
+class Denial(NamedTuple):
+    """A request that RBAC has refused. `namespace` is None for the whole cluster, `name` for a collection."""
+
+    verb: str
+    group: str
+    resource: str
+    namespace: str | None
+    name: str | None
+
+
 class FivespotError(Exception):
     """Base class of this project's errors. The message is for people."""
+
+
+def denial_of(error: BaseException | None) -> Denial | None:
+    """Return the `denial` of an error, or of the nearest error from which it was raised."""
+    while error is not None and getattr(error, "denial", None) is None:
+        error = error.__cause__
+    return getattr(error, "denial", None)
 
 
 class RequestFailed(FivespotError):  # noqa: N818 - a fact, as StepFailed is

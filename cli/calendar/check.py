@@ -19,8 +19,8 @@ from fivespot.cli.shared.calendars.rules.selection import Selection, recorded_na
 from fivespot.cli.shared.calendars.rules.sessions import SessionCalendar
 from fivespot.cli.shared.calendars.sources import at_location, event_calendar, read_events, read_sessions
 from fivespot.cli.shared.fleets.from_files import load_fleet, require_valid_fleet
-from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks
 from fivespot.cli.shared.printing.terminal import fold_lines, progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.library.intervals import differences
 from fivespot.core.names import CALENDAR_ANNOTATION
 from fivespot.core.public.remarks import Remark, note, warning
@@ -35,8 +35,7 @@ _KNOWN_DAYS_FIELDS: Final = ("validFrom", "validThrough", "otherDaysUnknown")
 type _ReadEvents = Callable[[str, Days, Margins], Selection]
 
 
-@deferred_remarks()
-def compare_manifest(path: str, ics: Sequence[Path]) -> None:
+def compare_manifest(log: RemarkLog, path: str, ics: Sequence[Path], *, kustomize: bool) -> None:
     """Compare the generated schedules in the manifest `path` with the calendars that they were made from.
 
     With `ics`, compare the schedules that were made from exactly these files. Without it, compare those that
@@ -46,7 +45,8 @@ def compare_manifest(path: str, ics: Sequence[Path]) -> None:
         click.exceptions.Exit: a schedule differs. The status is 1.
         click.ClickException: there is no schedule to compare.
     """
-    fleet = load_fleet([path])
+    fleet = load_fleet([path], kustomize=kustomize)
+    log.add(fleet.remarks)
     require_valid_fleet(fleet, [path], "compared")
     origins = [origin for provider in fleet.providers if (origin := origin_of(provider))]
     if not origins:
@@ -58,21 +58,21 @@ def compare_manifest(path: str, ics: Sequence[Path]) -> None:
     chosen, other_sources = _choose_schedules(origins, path, ics)
     for origin in chosen:
         if (end := calendar_end(origin.provider.body)) and (ending := end.warning(datetime.now(UTC))):
-            _echo_about(origin, [ending])
+            log.add(_about(origin, [ending]))
     exports = read_exports(ics) if ics else []
 
     @functools.cache  # the schedules of many rooms come from one export
     def read(timezone: str, days: Days, margins: Margins) -> Selection:
         return read_events(exports, timezone, days, margins)
 
-    differing = [origin for origin in chosen if _report_differences(origin, read)]
+    differing = [origin for origin in chosen if _report_differences(log, origin, read)]
     if other_sources:
         remedy = "compare them in a separate run" if ics else "name each file with --ics"
         text = f"not compared: schedules that were made from {other_sources}"
-        echo_remarks([note("OtherCalendarNotCompared", "", text, remedy)])
+        log.add([note("OtherCalendarNotCompared", "", text, remedy)])
     if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
         text = f"not compared, because this command did not make them: {join_first_names(by_hand)}"
-        echo_remarks([note("ScheduleNotGenerated", "", text)])
+        log.add([note("ScheduleNotGenerated", "", text)])
     if differing:
         raise click.exceptions.Exit(1)
 
@@ -94,11 +94,11 @@ def _choose_schedules(
     raise click.ClickException(message)
 
 
-def _echo_about(origin: CalendarOrigin, remarks: Iterable[Remark]) -> None:
-    echo_remarks(attrs.evolve(remark, subject=origin.provider.label) for remark in remarks)
+def _about(origin: CalendarOrigin, remarks: Iterable[Remark]) -> list[Remark]:
+    return [attrs.evolve(remark, subject=origin.provider.label) for remark in remarks]
 
 
-def _report_differences(origin: CalendarOrigin, read: _ReadEvents) -> bool:
+def _report_differences(log: RemarkLog, origin: CalendarOrigin, read: _ReadEvents) -> bool:
     """Compare one schedule with its source, print the result, and return whether they differ."""
     provider = origin.provider
     spec = origin.provider.body["spec"]
@@ -115,10 +115,10 @@ def _report_differences(origin: CalendarOrigin, read: _ReadEvents) -> bool:
         calendar = event_calendar(selection, days, during)
         room = "" if origin.location is None else f" at {one_line(origin.location)}"
         source = f"{selection.name}{room} ({selection.source})"
-        _echo_about(origin, event_warnings(selection, calendar, margins))
+        log.add(_about(origin, event_warnings(selection, calendar, margins)))
         if missing := [field for field in _KNOWN_DAYS_FIELDS if not spec.get(field)]:
             text = f"{provider.label} has no {' and no '.join(missing)}, so hosts can be lent on unknown days"
-            _echo_about(origin, [warning("UnknownDaysLent", "", text, "generate it again")])
+            log.add(_about(origin, [warning("UnknownDaysLent", "", text, "generate it again")]))
     mismatches = [
         f"{mismatch}, and should not be"
         for mismatch in differences(

@@ -9,9 +9,8 @@ from typing import Final
 import attrs
 import click
 
-from fivespot.adapters.options import is_given
+from fivespot.adapters.options import given_names
 from fivespot.cli.calendar.check import compare_manifest
-from fivespot.cli.shared.calendars.remarks import attached_remarks
 from fivespot.cli.shared.calendars.rules.arguments import OptionMissing
 from fivespot.cli.shared.calendars.rules.conversion import Conversion
 from fivespot.cli.shared.calendars.rules.margins import Margins
@@ -22,9 +21,9 @@ from fivespot.cli.shared.fleets.from_files import kustomize_option
 from fivespot.cli.shared.options.instants import SPAN, ZONE
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.shared.printing.output import echo_json, echo_yaml, format_duration, output_option
-from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
-from fivespot.core.errors import FivespotError, InvalidSpec
+from fivespot.cli.shared.remark_log import RemarkLog
+from fivespot.core.errors import InvalidSpec
 from fivespot.core.public.remarks import note
 
 _OVERRIDES_NOTE: Final = note(
@@ -130,6 +129,7 @@ def command(
     after: timedelta | None,
     timezone: str | None,
     check: str | None,
+    kustomize: bool,
     output: str,
 ) -> None:
     """Print a schedule from a timetable, another iCalendar file, or an exchange's calendar.
@@ -157,13 +157,14 @@ def command(
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """  # noqa: D301 - \b is click's mark for a block
-    given_options = set(filter(is_given, ctx.params))
+    log = ctx.ensure_object(RemarkLog)
+    given_options = given_names(ctx)
     margins = _checked_margins(before, after)
     if check is not None:
-        if given_options - {"check", "ics"}:
+        if given_options - {"check", "ics", "kustomize"}:
             message = "--check reads the source from the manifest; remove all other arguments except --ics"
             raise click.UsageError(message)
-        compare_manifest(check, ics)
+        compare_manifest(log, check, ics, kustomize=kustomize)
         return
     if ics:
         if exchange:
@@ -189,7 +190,7 @@ def command(
                 f"{missing} is missing: 5spot calendar XNYS --years 2026-2027 --during closed"
             )
         made = _of_exchange(exchange, years, name, namespace, during=during, margins=margins)
-    echo_remarks(made.remarks)
+    log.echo(made.remarks)
     if output == "yaml" and "kind" in made.manifest:  # users paste the overrides into a manifest
         click.echo("---")
     for comment in made.comments:
@@ -274,9 +275,6 @@ def _reading(source: str) -> Iterator[None]:
             yield
     except OptionMissing as error:
         raise click.UsageError(str(error)) from error
-    except FivespotError as error:
-        echo_remarks(attached_remarks(error))
-        raise
 
 
 def _checked_margins(before: timedelta | None, after: timedelta | None) -> Margins:

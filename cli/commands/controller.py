@@ -10,6 +10,7 @@ import click
 
 from fivespot.adapters.options import F, setting
 from fivespot.cli.commands import provider
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.shared.options.cluster import local_child_option
 from fivespot.cli.shared.options.election import election_options
 from fivespot.cli.shared.options.groups import group_options
@@ -18,12 +19,14 @@ from fivespot.cli.shared.options.process import ProcessOptions, process_options
 from fivespot.cli.shared.process import restarts_on_lost_lease, serve
 from fivespot.core.names import LEADER_LEASE
 lazy from fivespot.adapters.clock import SystemClock
+lazy from fivespot.adapters.kube.client.errors import ApiError
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 lazy from fivespot.adapters.kube.control.machine.controller import MachineController
 lazy from fivespot.adapters.kube.runtime.manager import Election, Process, lead
 lazy from fivespot.cli.controller.warning import warn_of_lent_nodes
-lazy from fivespot.cli.shared.health.kinds import examine_kind
+lazy from fivespot.cli.shared.health.kinds import read_kind
 lazy from fivespot.cli.shared.health.rules.checks import KIND_NOT_SERVED
+lazy from fivespot.cli.shared.health.unchecked import could_not_check
 lazy from fivespot.core.api.allowed import AllowedGroups
 lazy from fivespot.core.api.kinds import scheduled_machine
 lazy from fivespot.core.decision.observation import MachineView
@@ -162,7 +165,10 @@ def run(
                 version,
             )
         kind = scheduled_machine(allowed)
-        crd_check = await examine_kind(running.gateway, kind, needed=True)
+        try:
+            crd_check = (await read_kind(Connection(running.gateway), kind)).checked(needed=True)
+        except ApiError as error:
+            crd_check = could_not_check(kind.name, error)
         # Do not warn of a missing CRD here: the controller exits with its own message about that.
         if crd_check.level >= Level.WARNING and crd_check.code != KIND_NOT_SERVED:
             _LOG.warning("%s: %s; %s", crd_check.subject, crd_check.text, crd_check.remedy)

@@ -11,32 +11,20 @@ from fivespot.cli.history.rules import HistoryReport
 from fivespot.cli.shared.fleets.from_files import file_options, load_fleet, require_valid_fleet
 from fivespot.cli.shared.health.rules.outages import Outages
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.election import leader_options
 from fivespot.cli.shared.options.groups import group_options
-from fivespot.cli.shared.options.instants import (
-    TIME,
-    ZONE,
-    current_time,
-    instant_of,
-    use_sandbox_clock_if_any,
-)
+from fivespot.cli.shared.options.instants import TIME, ZONE, current_time, instant_of
 from fivespot.cli.shared.options.objects import MACHINE_AS_IN_SHEET
 from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.printing.output import echo_json, output_option
-from fivespot.cli.shared.printing.remarks import (
-    deferred_remarks,
-    echo_remarks,
-    logged_remarks,
-    on_one_line,
-    remarks_as_json,
-)
+from fivespot.cli.shared.printing.remarks import on_one_line, remarks_as_json
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.printing.words import format_day_and_time
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.decision.record.sums import month_before, month_of
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.history import histories, last_write
 from fivespot.core.library.selection import Selection, UnknownMachine, zones_of
-from fivespot.core.names import LEADER_LEASE
 from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 from fivespot.core.times.instant import format_instant
@@ -80,19 +68,20 @@ _NO_RECORD = (
 @output_option("table", "csv", "json", "html")
 @cluster_and_user_options
 @group_options
-@lease_options(LEADER_LEASE)
+@leader_options
+@click.pass_obj
 def command(
+    log: RemarkLog,
     selection: Selection,
     month: str | None,
     label: str | None,
     paths: tuple[str, ...],
+    kustomize: bool,
     exported_at: TypedTime | None,
     display_tz: str | None,
     output: str,
     cluster: ClusterAccess,
     allowed: AllowedGroups,
-    lease_name: str | None,
-    lease_namespace: str,
 ) -> None:
     """Show how long each host was offered and lent, and where the rest went. Hosts with faults come first.
 
@@ -110,16 +99,17 @@ def command(
     error until when it counts. It only reads, and its exit status is 0 also if a host has lost a window.
     """  # noqa: D301 - click keeps the lines after a backspace
     if paths:
-        fleet, at = _from_files(paths, selection, allowed, exported_at, display_tz)
+        whole = load_fleet(paths, allowed, selection.scope(), kustomize=kustomize)
+        log.echo(whole.remarks)
+        require_valid_fleet(whole, paths, "counted")
+        fleet, at = _of_export(whole, selection, exported_at, display_tz)
         outages = Outages()
     elif exported_at is not None:
         raise click.UsageError("--exported-at needs -f: the record of a cluster is counted until now")
     else:
         # Only the page and the table of one machine show times of day, by default in the schedules' zone.
         needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)
-        lease = (lease_namespace, lease_name)
-        fleet, outages = asyncio.run(_from_cluster(cluster, selection, allowed, lease, needs_zone=needs_zone))
-        at = current_time()
+        fleet, outages, at = asyncio.run(_from_cluster(cluster, selection, allowed, needs_zone=needs_zone))
     if not fleet.machines:
         raise click.ClickException("no machine is selected; check -n and -l, or use -A")
     # If no controller is the leader, the time since the last leader stopped counts as unknown.
@@ -132,7 +122,10 @@ def command(
         label=label,
         timezone=display_tz or (zones.pop() if len(zones) == 1 else "UTC"),
     )
-    remarks = [*outages.warnings, *(warning("ObjectUnreadable", "", str(each)) for each in fleet.problems)]
+    remarks = [
+        *outages.warnings,
+        *(warning("ObjectUnreadable", "", str(each), denial=each.denial) for each in fleet.problems),
+    ]
     if without_record := [each.machine for each in machine_histories if not each.windows]:
         count = count_with_noun(len(without_record), "machine has", "machines have")
         text = f"{count} no record: {join_first_names(without_record)}. {_NO_RECORD}"
@@ -147,9 +140,8 @@ def command(
         remarks.append(_counted_until(report, is_given=exported_at is not None))
     remarks += _size_notes(report, output)
     is_named = bool(selection.names) and len(machine_histories) == 1
-    with deferred_remarks():
-        echo_remarks(map(on_one_line, remarks))
-        _print(report, output, by_month=bool(month or label), is_named=is_named)
+    log.add(map(on_one_line, remarks))
+    _print(report, log.remarks, output, by_month=bool(month or label), is_named=is_named)
 
 
 def _size_notes(report: HistoryReport, output: str) -> Iterator[Remark]:
@@ -187,13 +179,15 @@ def _other_month_warnings(
     return [warning("MonthDiffers", "", text)]
 
 
-def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
+def _print(
+    report: HistoryReport, remarks: list[Remark], output: str, *, by_month: bool, is_named: bool
+) -> None:
     if output == "json":
-        echo_json(tables.as_json(report) | remarks_as_json(logged_remarks()))
+        echo_json(tables.as_json(report) | remarks_as_json(remarks))
     elif output == "csv":
         click.echo("\n".join(tables.as_csv(report, by_month=by_month)))
     elif output == "html":
-        click.echo(page_of_history(report, logged_remarks()))
+        click.echo(page_of_history(report, remarks))
     elif by_month:
         click.echo("\n".join(tables.month_table(report)))
     elif is_named:
@@ -219,24 +213,18 @@ def _month_of(text: str, at: datetime, *, is_export: bool) -> datetime:
     return recorded_months[text]
 
 
-def _from_files(
-    paths: tuple[str, ...],
-    selection: Selection,
-    allowed: AllowedGroups,
-    exported_at: TypedTime | None,
-    display_tz: str | None,
+def _of_export(
+    whole: Fleet, selection: Selection, exported_at: TypedTime | None, display_tz: str | None
 ) -> tuple[Fleet, datetime]:
     """Return the selected machines of the files, and the time until which to count.
 
     An export does not say when it was made. So the default is the last change of any machine in it; without
     any, the present.
     """
-    whole = load_fleet(paths, allowed, selection.scope())
-    require_valid_fleet(whole, paths, "counted")
     changed_at = last_write(whole)
     at = changed_at or current_time()
     if exported_at is not None:
-        at = instant_of(exported_at, "--exported-at", whole, display_tz=display_tz)
+        at = instant_of(exported_at, "--exported-at", whole, current_time(), display_tz=display_tz)
         _require_possible_export(at, changed_at)
     try:
         return selection.of(whole), at
@@ -256,17 +244,11 @@ def _require_possible_export(at: datetime, changed_at: datetime | None) -> None:
 
 
 async def _from_cluster(
-    cluster: ClusterAccess,
-    selection: Selection,
-    allowed: AllowedGroups,
-    lease: tuple[str, str | None],
-    *,
-    needs_zone: bool,
-) -> tuple[Fleet, Outages]:
-    async with await cluster.connect() as gateway:
+    cluster: ClusterAccess, selection: Selection, allowed: AllowedGroups, *, needs_zone: bool
+) -> tuple[Fleet, Outages, datetime]:
+    async with cluster.open() as connection:
         with progress("reading the cluster"):
             read = read_fleet if needs_zone else read_machines
-            fleet = await read(gateway, selection, allowed)
-            outages = await read_outages(gateway, [each.view for each in fleet.machines], *lease)
-            await use_sandbox_clock_if_any(gateway)
-            return fleet, outages
+            fleet = await read(connection.gateway, selection, allowed)
+            outages = await read_outages(connection, [each.view for each in fleet.machines])
+            return fleet, outages, await connection.now()

@@ -16,7 +16,7 @@ from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import SPAN
 from fivespot.cli.shared.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.shared.printing.output import output_option
-from fivespot.cli.shared.printing.remarks import deferred_remarks
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.api.machine_spec import IMPLIED_AWAY_FOR
 from fivespot.core.protocol.features import TRIGGERS
 
@@ -207,8 +207,8 @@ from fivespot.core.protocol.features import TRIGGERS
 @output_option("yaml", "json")
 @kustomize_option
 @cluster_and_user_options
-@deferred_remarks()
-def command(sheet: BinaryIO | None, **values: Any) -> None:
+@click.pass_obj
+def command(log: RemarkLog, /, sheet: BinaryIO | None, **values: Any) -> None:
     """Print schedules, and a machine for each row of a sheet, or for each Node of --nodes.
 
     SHEET is a CSV file, or - for standard input. It lists Nodes of your cluster in the column
@@ -250,7 +250,9 @@ def command(sheet: BinaryIO | None, **values: Any) -> None:
     triggers = {trigger.field: values.pop(trigger.key) for trigger in TRIGGERS}
     given = options.InitOptions(triggers=triggers, **values)
     options.require_fitting_options(given, sheet)
+    pattern, remarks = fleet_pattern(given)
+    log.add(remarks)
     if sheet is None:
-        print_machines(given, fleet_pattern(given))
+        print_machines(log, given, pattern)
     else:
-        print_rows(given, fleet_pattern(given), sheet)
+        print_rows(log, given, pattern, sheet)

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
+from datetime import datetime
 from typing import Any
 
 import attrs
@@ -25,9 +26,9 @@ from fivespot.cli.shared.changes.rules.machine_changes import current_override
 from fivespot.cli.shared.fleets.rules.appliers import needs_ownership, undo_warnings
 from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.options.instants import current_time
 from fivespot.cli.shared.options.selection import machines_argument
 from fivespot.cli.shared.printing.words import name_ranges
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.library.selection import Selection
 from fivespot.core.reconcile.hosts import killed_by
@@ -40,7 +41,9 @@ lazy from fivespot.cli.shared.fleets.in_cluster import patch_machine
 @click.option("--clear", is_flag=True, help="Turn the kill switch off. This needs no --yes.  [default: no]")
 @confirm_option
 @change_options
+@click.pass_obj
 def command(
+    log: RemarkLog,
     selection: Selection,
     everything: bool,
     clear: bool,
@@ -48,8 +51,6 @@ def command(
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
-    lease_name: str | None,
-    lease_namespace: str,
 ) -> None:
     """Give hosts back at once, without a drain, and keep them out until --clear.
 
@@ -72,12 +73,15 @@ def command(
     change = kill_switch_change(on=not clear)
     still_open: list[str] = []
 
-    async def set_switch(gateway: Gateway, machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
+    async def set_switch(
+        gateway: Gateway, machine: MachineView, stored: Mapping[str, Any], now: datetime
+    ) -> MachineResult:
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
         key = machine.metadata.key
-        state = _state_when_off(machine) if clear else _state_when_on(machine)
-        if not clear and _why_node_stays_open(machine):
+        state = _state_when_off(machine, now) if clear else _state_when_on(machine)
+        stays_open = not clear and bool(_why_node_stays_open(machine))
+        if stays_open:
             still_open.append(key)
         # Even with the same value, the patch is a change if it takes over a field that Flux would remove.
         is_changed = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
@@ -87,15 +91,15 @@ def command(
             "changed" if is_changed else "unchanged",
             f"{'would have' if dry_run else 'has'} its kill switch {state}",
             remarks=undo_warnings(stored, change, alternative),
+            names_outage=stays_open,
         )
 
-    lease = (lease_namespace, lease_name)
     outcomes = asyncio.run(
         change_selected_machines(
-            cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run
+            cluster, selection, "setting kill switches", set_switch, by_patch=not dry_run
         )
     )
-    print_outcomes(outcomes, selection, output, dry_run=dry_run)
+    print_outcomes(log, outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
     if still_open and not dry_run:
@@ -118,10 +122,12 @@ def _state_when_on(machine: MachineView) -> str:
     return f"on: the controller has to end its pods at once, and keep it {out} until --clear"
 
 
-def _state_when_off(machine: MachineView) -> str:
+def _state_when_off(machine: MachineView, now: datetime) -> str:
     if killed_by(machine):  # a kill switch keeps all machines of its host out
         return "off, but that of another machine with the same host is on"
     switched_off = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))
-    override = current_override(machine, current_time())
+    override = current_override(machine, now)
     decider = f"override '{override}'" if override else "schedule"
-    return f"off: its {decider} decides{stronger_rule_text(switched_off)}{owner_first(switched_off)}"
+    return (
+        f"off: its {decider} decides{stronger_rule_text(switched_off, now)}{owner_first(switched_off, now)}"
+    )

@@ -3,21 +3,16 @@
 import sys
 from collections import Counter
 
-import attrs
 import click
 
 from fivespot.cli.shared.fleets.from_files import load_fleet, path_arguments, require_nonempty_fleet
 from fivespot.cli.shared.options.groups import group_options
-from fivespot.cli.shared.options.instants import TIME, instant_of
+from fivespot.cli.shared.options.instants import TIME, current_time, instant_of
 from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.printing.output import echo_json, output_option
-from fivespot.cli.shared.printing.remarks import (
-    deferred_remarks,
-    record_remarks,
-    remark_as_json,
-    take_deferred,
-)
+from fivespot.cli.shared.printing.remarks import remark_as_json
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.agent.config.dead_entries import never_matches
 from fivespot.core.library.linting import lint
 from fivespot.core.library.linting.repeats import as_lines
@@ -41,8 +36,11 @@ lazy from fivespot.core.api.allowed import AllowedGroups
 @selection_options("all namespaces", labels=False)
 @output_option("text", "json")
 @group_options
+@click.pass_obj
 def command(
+    log: RemarkLog,
     paths: tuple[str, ...],
+    kustomize: bool,
     strict: bool,
     at: TypedTime,
     selection: Selection,
@@ -63,24 +61,24 @@ def command(
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
-    with deferred_remarks():
-        whole = load_fleet(paths, allowed, selection.scope(), as_deployed=False)
-        fleet = selection.of(whole)
-        namespace = selection.scope()
-        require_nonempty_fleet(
-            fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
-        )
-        instant = instant_of(at, "--at", fleet)
-        whole = attrs.evolve(whole, remarks=tuple(take_deferred(Level.NOTE)))
-        with progress("checking manifests"):
-            # Check all namespaces: machines in two of them may have the same host.
-            findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
-        record_remarks(findings)
-        if output == "json":
-            echo_json([remark_as_json(it, subject="object") | {"text": it.words} for it in findings])
-        else:
-            for line in as_lines(findings, piped=not sys.stdout.isatty()):
-                click.echo(line)
+    whole = load_fleet(paths, allowed, selection.scope(), kustomize=kustomize, as_deployed=False)
+    log.add(whole.remarks)
+    fleet = selection.of(whole)
+    namespace = selection.scope()
+    require_nonempty_fleet(
+        fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
+    )
+    instant = instant_of(at, "--at", fleet, current_time())
+    with progress("checking manifests"):
+        # Check all namespaces: machines in two of them may have the same host.
+        findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
+    log.record(findings)
+    if output == "json":
+        echo_json([remark_as_json(it, subject="object") | {"text": it.words} for it in findings])
+    else:
+        for line in as_lines(findings, piped=not sys.stdout.isatty()):
+            click.echo(line)
+    log.echo()
     counts = Counter(finding.level for finding in findings)
     lists = [each.view.spec.kill_if_commands if each.view.spec else None for each in fleet.machines]
     finding_counts = ", ".join(
@@ -93,4 +91,4 @@ def command(
     )
     click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
-        click.get_current_context().exit(1)
+        raise click.exceptions.Exit(1)

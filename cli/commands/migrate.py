@@ -4,7 +4,8 @@ import click
 
 from fivespot.cli.shared.fleets.from_files import load_documents, path_arguments, require_valid_fleet
 from fivespot.cli.shared.printing.output import echo_manifests, output_option
-from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks, on_one_line
+from fivespot.cli.shared.printing.remarks import on_one_line
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.public.remarks import note
 from fivespot.core.texts.phrases import join_first_names
 lazy from fivespot.adapters.files.comments import has_comments
@@ -16,8 +17,8 @@ lazy from fivespot.core.library.provider_copies import without_copies
 @click.command("migrate")
 @path_arguments("PATH...")
 @output_option("yaml", "json")
-@deferred_remarks()
-def command(paths: tuple[str, ...], output: str) -> None:
+@click.pass_obj
+def command(log: RemarkLog, paths: tuple[str, ...], kustomize: bool, output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
     PATH is a file, a folder with everything below it, or - for standard input.
@@ -35,11 +36,16 @@ def command(paths: tuple[str, ...], output: str) -> None:
     manifest.
     """
     content_by_file: dict[str, bytes] = {}  # to find the comments, which the parsed documents lack
-    documents, problems = load_documents(
-        paths, on_text=lambda text: content_by_file.update({text.file: text.content}), as_deployed=False
+    contents = load_documents(
+        paths,
+        on_text=lambda text: content_by_file.update({text.file: text.content}),
+        kustomize=kustomize,
+        as_deployed=False,
     )
+    log.add(contents.remarks)
+    documents = contents.documents
     migrated = list(migrate(documents))
-    require_valid_fleet(Fleet.from_documents(migrated, problems, strict=False), paths, "migrated")
+    require_valid_fleet(Fleet.from_documents(migrated, contents.problems, strict=False), paths, "migrated")
     converted = [without_credentials(document.body) for document in without_copies(migrated)]
     echo_manifests((body for body, _ in converted), output)
     losses = [loss_warning(document.body) for document in without_copies(documents)]
@@ -48,4 +54,4 @@ def command(paths: tuple[str, ...], output: str) -> None:
     if with_comments := [file for file in files if has_comments(content_by_file[file])]:
         text = f"the comments of {join_first_names(with_comments, limit=10)} are left out"
         remarks.append(note("CommentsLeftOut", "", text, "copy those that you need"))
-    echo_remarks(map(on_one_line, filter(None, remarks)))
+    log.add(map(on_one_line, filter(None, remarks)))

@@ -8,7 +8,7 @@ import click
 from fivespot.adapters.kube.client.errors import NotFound
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.shared.options.instants import ZONE, current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.options.instants import ZONE
 from fivespot.cli.shared.printing.output import echo_json, output_option
 from fivespot.core.api.codec import encode
 from fivespot.core.api.pool import Pool
@@ -35,8 +35,7 @@ def command(display_tz: str | None, output: str, cluster: ClusterAccess) -> None
 
     Exit status: 1 if the pool cannot be read, else 0. A stale pool says so, and does not change it.
     """
-    pool = asyncio.run(_read(cluster))
-    now = current_time()
+    pool, now = asyncio.run(_read(cluster))
 
     def time_text(at: datetime) -> str:
         if abs(at.year - now.year) > 1:  # near the year 9999, a conversion would overflow
@@ -49,8 +48,9 @@ def command(display_tz: str | None, output: str, cluster: ClusterAccess) -> None
         click.echo("\n".join(summary_lines(pool, time_text, now)))
 
 
-async def _read(cluster: ClusterAccess) -> Pool:
-    async with await cluster.connect() as gateway:
+async def _read(cluster: ClusterAccess) -> tuple[Pool, datetime]:
+    async with cluster.open() as connection:
+        gateway = connection.gateway
         try:
             config_map = await gateway.get(CONFIG_MAPS, SYSTEM_NAMESPACE, POOL_CONFIG_MAP)
         except NotFound as error:
@@ -59,9 +59,9 @@ async def _read(cluster: ClusterAccess) -> Pool:
                 "in which your pods run. If hosts are lent to this one, "
                 "ask an administrator to run `5spot doctor`"
             ) from error
-        await use_sandbox_clock_if_any(gateway)
+        now = await connection.now()
     try:
-        return read_pool(config_map.get("data") or {})
+        return read_pool(config_map.get("data") or {}), now
     except InvalidSpec as error:
         raise click.ClickException(
             f"{_CONFIG_MAP} is damaged: {error}. "

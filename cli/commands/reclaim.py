@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 from collections.abc import Mapping
+from datetime import datetime
 from typing import Any
 
 import attrs
@@ -36,9 +37,9 @@ from fivespot.cli.shared.changes.rules.machine_changes import (
 from fivespot.cli.shared.fleets.rules.appliers import annotation_change, undo_warnings
 from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.options.instants import current_time
 from fivespot.cli.shared.options.selection import machines_argument
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
@@ -81,7 +82,9 @@ def command() -> None:
     help="Context of the cluster that the machine has joined.  "
     "[default: that of --context, or the current context of --child-kubeconfig]",
 )
+@click.pass_obj
 def request(
+    log: RemarkLog,
     selection: Selection,
     everything: bool,
     reason: str,
@@ -89,8 +92,6 @@ def request(
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
-    lease_name: str | None,
-    lease_namespace: str,
     child_kubeconfig: str | None,
     child_context: str | None,
 ) -> None:
@@ -120,43 +121,47 @@ def request(
 
     async def run() -> Outcomes:
         async with contextlib.AsyncExitStack() as stack:
-            child = management = await stack.enter_async_context(await cluster.connect(announce=True))
+            connection = await stack.enter_async_context(cluster.open(announce=True))
+            child = management = connection.gateway
             if child_cluster != cluster:
                 child = await stack.enter_async_context(await child_cluster.connect())
                 click.echo(f"For the Nodes, using {child.label}", err=True)
 
             async def request_one(machine: MachineView) -> MachineResult:
                 gateway = management if machine.intent.in_own_cluster else child
-                return await _request(gateway, machine, reason, many=many, dry_run=dry_run or unconfirmed)
+                return await _request(
+                    gateway, machine, reason, now, many=many, dry_run=dry_run or unconfirmed
+                )
 
             with progress("requesting machines back"):
                 fleet, _ = await chosen_machines(management, selection)
-                return await change_each(management, fleet, request_one, (lease_namespace, lease_name))
+                now = await connection.now()
+                return await change_each(connection, fleet, request_one)
 
     outcomes = asyncio.run(run())
-    print_outcomes(outcomes, selection, output, dry_run=dry_run or unconfirmed)
+    print_outcomes(log, outcomes, selection, output, dry_run=dry_run or unconfirmed)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
     exit_if_failed(outcomes)
 
 
 async def _request(
-    child: Gateway, machine: MachineView, reason: str, *, many: bool, dry_run: bool
+    child: Gateway, machine: MachineView, reason: str, now: datetime, *, many: bool, dry_run: bool
 ) -> MachineResult:
     """Write a reclaim request on the machine's Node. `child` is the client of the Node's cluster.
 
-    `many` is false if the user has named exactly one machine.
+    `many` is false if the user has named exactly one machine. If the controller cannot reach the Node, the
+    result is a failure, but the request stays on the Node and waits.
 
     Raises:
-        FivespotError: the request would have no effect, or the cluster lacks the Node. Also if the controller
-            cannot reach the Node; the request then stays on the Node and waits.
+        FivespotError: the request would have no effect, or the cluster lacks the Node.
     """
     key = machine.metadata.key
     if many and not needs_request(machine):
         return _nothing_to_request(machine)
     node_name, uid = node_for_request(machine)
     if not dry_run:
-        patch = node_patch(uid, request_by_hand(machine, reason, current_time()))
+        patch = node_patch(uid, request_by_hand(machine, reason, now))
         try:
             await child.merge_patch(NODES, None, node_name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:  # Invalid: the Node of this name has another uid
@@ -169,15 +174,16 @@ async def _request(
                 f"this cluster does not have the Node {node_name} of {key}; {remedy}"
             ) from error
     if why := why_pods_stay(machine):  # status says that the controller cannot reach the Node
-        raise FivespotError(
+        text = (
             f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {node_name}, "
             f"which the controller cannot reach: {why}; {GIVE_BACK_BY_HAND_REMEDY}"
         )
+        return MachineResult(key, "failed", text, names_outage=True)
     effect = text_for_way_of_lending(machine, "leave its cluster", "close its Node")
     if has_pods_while_closed(machine):
         effect = "end the pods on its closed Node that are not terminating yet, without a hold"
     text = f"{'would' if dry_run else 'will'} {effect}: {reason}"
-    override = current_override(machine, current_time())
+    override = current_override(machine, now)
     overruled = f"has the override '{override}'; a reclaim has precedence over it"
     notes = [note("OverrideOverruled", "", overruled)] if override and override.active else []
     blocked_text = (
@@ -206,14 +212,14 @@ def _nothing_to_request(machine: MachineView) -> MachineResult:
 @command.command("release", short_help="Let reclaimed machines join their cluster again.")
 @machines_argument
 @change_options
+@click.pass_obj
 def release(
+    log: RemarkLog,
     selection: Selection,
     everything: bool,
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
-    lease_name: str | None,
-    lease_namespace: str,
 ) -> None:
     """Let reclaimed machines join their cluster again when their schedules are active.
 
@@ -225,33 +231,32 @@ def release(
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_selector_kind(selection, everything=everything)
     change = functools.partial(_release, dry_run=dry_run)
-    lease = (lease_namespace, lease_name)
-    outcomes = asyncio.run(change_selected_machines(cluster, selection, "releasing machines", change, lease))
-    print_outcomes(outcomes, selection, output, dry_run=dry_run)
+    outcomes = asyncio.run(change_selected_machines(cluster, selection, "releasing machines", change))
+    print_outcomes(log, outcomes, selection, output, dry_run=dry_run)
     exit_if_failed(outcomes)
 
 
-def _nothing_to_release(machine: MachineView) -> MachineResult:
-    owner_keeps = stored_need(machine, current_time()).keep_cause
+def _nothing_to_release(machine: MachineView, now: datetime) -> MachineResult:
+    owner_keeps = stored_need(machine, now).keep_cause
     is_out_for_owner = returns_by_itself(machine) or owner_keeps
-    owner_caveat = owner_first(machine) if is_out_for_owner else ""
+    owner_caveat = owner_first(machine, now) if is_out_for_owner else ""
     text = f"has no reclaim: nothing to release{owner_caveat}"
     return MachineResult(machine.metadata.key, "unchanged", text)
 
 
 async def _release(
-    gateway: Gateway, machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
+    gateway: Gateway, machine: MachineView, stored: Mapping[str, Any], now: datetime, *, dry_run: bool
 ) -> MachineResult:
     """Set the annotation that ends the machine's hold, so that its schedule decides again."""
     key = machine.metadata.key
     reclaim = reclaimed(machine)
     if reclaim is None:
-        return _nothing_to_release(machine)
+        return _nothing_to_release(machine, now)
     # `reclaim.release` is the annotation value that releases this particular reclaim.
     change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
     warnings = undo_warnings(stored, change)
     if dry_run:
-        owner_caveat = owner_first(machine) if reclaim.kept_until else ""
+        owner_caveat = owner_first(machine, now) if reclaim.kept_until else ""
         text = f"would be released from its reclaim: {reclaim.reason}{owner_caveat}"
         blocked_text = "would have its release, but that has no effect now"
         return MachineResult(key, "changed", text, remarks=warnings, text_if_blocked=blocked_text)
@@ -261,8 +266,8 @@ async def _release(
         text = f"is still {leaving}; the release takes effect after that"
     else:
         joins = text_for_way_of_lending(machine, "it joins its cluster", "its Node opens")
-        text = f"is released: {joins} when its schedule is active{stronger_rule_text(machine)}"
-    text += owner_first(machine)
+        text = f"is released: {joins} when its schedule is active{stronger_rule_text(machine, now)}"
+    text += owner_first(machine, now)
     return MachineResult(
         key,
         "changed",

@@ -10,17 +10,17 @@ from fivespot.cli.shared.changes.machines import (
     MachineResult,
     Outcomes,
     echo_notes,
-    machine_remarks,
+    remarks_and_outages,
     text_for_way_of_lending,
 )
-from fivespot.cli.shared.health.findings import outages_as_json
 from fivespot.cli.shared.health.rules.outages import Outages, WaitingOwner, node_outage
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.election import leader_options
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
 from fivespot.cli.shared.printing.output import echo_json, instant_or_null, output_option
-from fivespot.cli.shared.printing.remarks import echo_remarks, on_one_line
+from fivespot.cli.shared.printing.remarks import on_one_line
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
@@ -28,7 +28,6 @@ from fivespot.core.decision.reclaim import messages
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.selection import Selection
-from fivespot.core.names import LEADER_LEASE
 from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.texts.tables import aligned_lines
@@ -42,14 +41,14 @@ lazy from fivespot.cli.shared.health.outages import read_outages, with_waiting_o
 @selection_options("all namespaces")
 @output_option("table", "json")
 @cluster_and_user_options
-@lease_options(LEADER_LEASE)
+@leader_options
 @local_child_option
+@click.pass_obj
 def command(
+    log: RemarkLog,
     selection: Selection,
     output: str,
     cluster: ClusterAccess,
-    lease_name: str | None,
-    lease_namespace: str,
     allow_local_child: bool,
 ) -> None:
     """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that
@@ -61,17 +60,16 @@ def command(
     wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
     async def read() -> tuple[Fleet, Outages]:
-        async with await cluster.connect() as gateway:
+        async with cluster.open(allow_local=allow_local_child) as connection:
             with progress("reading machines"):
-                fleet = await read_machines(gateway, wanted)
+                fleet = await read_machines(connection.gateway, wanted)
                 views = [each.view for each in fleet.machines]
-                outages = await read_outages(gateway, views, lease_namespace, lease_name)
                 return fleet, await with_waiting_owners(
-                    gateway, views, outages, allow_local=allow_local_child
+                    connection, views, await read_outages(connection, views)
                 )
 
     fleet, outages = asyncio.run(read())
-    echo_remarks(warning("ObjectUnreadable", "", str(problem)) for problem in fleet.problems)
+    log.echo(warning("ObjectUnreadable", "", str(problem)) for problem in fleet.problems)
     machines = [each.view for each in fleet.machines]
     with_states = []
     for machine in machines:
@@ -84,21 +82,22 @@ def command(
         for machine in machines
         if (outage := node_outage(machine))
     ]
+    outcomes = Outcomes(results, outages)
     running_pods = [on_one_line(remark) for machine in machines for remark in _running_pods(machine)]
     waiting = [on_one_line(attrs.evolve(each.finding, subject="", remedy="")) for each in outages.waiting]
     if output == "json":
         echo_json(
             {
                 "machines": [_as_json(reclaim, state) for reclaim, state in with_states],
-                **outages_as_json(outages, [*machine_remarks(results), *waiting, *running_pods]),
+                **remarks_and_outages(log, outcomes, [*waiting, *running_pods]),
                 **_causes_as_json(machines, outages),
             }
         )
     else:
         _print_table(with_states, outages)
-        echo_remarks(running_pods)
-    echo_notes(Outcomes(results, outages))
-    echo_remarks(waiting)
+        log.echo(running_pods)
+    echo_notes(log, outcomes)
+    log.echo(waiting)
 
 
 def _state(machine: MachineView, reclaim: ReclaimedMachine) -> str:

@@ -11,6 +11,7 @@ from fivespot.cli.shared.fleets.from_files import load_documents, path_arguments
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import TIME, current_time, instant_of
 from fivespot.cli.shared.printing.terminal import fold_lines
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.times.typed_time import TypedTime
 lazy from fivespot.cli.sandbox import demo
 lazy from fivespot.cli.sandbox.controllers import Manifests
@@ -52,8 +53,11 @@ lazy from fivespot.core.library.simulation.script.reading import read_script
     "[default: a temporary file]",
 )
 @group_options
+@click.pass_obj
 def command(
+    log: RemarkLog,
     paths: tuple[str, ...],
+    kustomize: bool,
     start: TypedTime | None,
     end: TypedTime | None,
     speed: float | None,
@@ -76,22 +80,24 @@ def command(
     not do what its schedule says, 2 if the command line is wrong.
     """
     fold_lines(sys.stdout)
-    loaded, problems = load_documents(paths or demo.examples())
+    contents = load_documents(paths or demo.examples(), kustomize=kustomize)
+    log.echo(contents.remarks)
     # Applying a manifest does not set the status, so the machines begin without one.
     documents = [
         attrs.evolve(document, body={key: value for key, value in document.body.items() if key != "status"})
-        for document in loaded
+        for document in contents.documents
     ]
-    fleet = Fleet.from_documents(documents, problems, allowed, strict=False)
+    fleet = Fleet.from_documents(documents, contents.problems, allowed, strict=False)
     require_valid_fleet(fleet, paths, "applied")
+    now = current_time()
     plays_demo = not paths and not start
     if plays_demo:
         begin = demo.START
         script = [*demo.SCRIPT]  # the demo's events: a reclaim, and the outage of a provider
     else:
-        begin = instant_of(start, "--start", fleet) if start else current_time()
+        begin = instant_of(start, "--start", fleet, now) if start else now
         script = []
-    length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
+    length = instant_of(end, "--to", fleet, now, after=begin) - begin if end else None
     if length is not None and length <= timedelta():
         raise click.UsageError("the end is not after the start; check --from and --to")
     options = SandboxOptions(
@@ -102,4 +108,4 @@ def command(
         script=read_script(script, fleet, begin),
     )
     manifests = Manifests(fleet=fleet, documents=[document.body for document in documents], allowed=allowed)
-    click.get_current_context().exit(run(options, manifests))
+    raise click.exceptions.Exit(run(options, manifests))

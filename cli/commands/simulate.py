@@ -1,13 +1,13 @@
 """`5spot simulate`: what would happen to these machines between two instants."""
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import nullcontext
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 import click
 
-from fivespot.adapters.options import is_given
+from fivespot.adapters.options import given_names
 from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, path_arguments, require_valid_fleet
 from fivespot.cli.shared.options.groups import group_options
 from fivespot.cli.shared.options.instants import SPAN, TIME, ZONE, current_time, instant_of
@@ -15,8 +15,8 @@ from fivespot.cli.shared.options.objects import MACHINE
 from fivespot.cli.shared.options.selection import selection_options
 from fivespot.cli.shared.options.time_range import range_options, time_range
 from fivespot.cli.shared.printing.output import output_option
-from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks, logged_remarks
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.cli.simulate.spreadsheet import print_records
 from fivespot.cli.simulate.timelines import print_run
 from fivespot.cli.simulate.verdicts import print_verdicts, summary_lines
@@ -112,8 +112,11 @@ _NOT_WITH_AT = {
     help="Time from the deletion of a machine until it is gone.  [default: 30s]",
 )
 @group_options
+@click.pass_context
 def command(
+    ctx: click.Context,
     paths: tuple[str, ...],
+    kustomize: bool,
     start: TypedTime,
     end: TypedTime,
     at: TypedTime | None,
@@ -148,34 +151,40 @@ def command(
     Exit status: 0 if the command succeeds, 1 if a cluster would refuse an object in PATH or the script is
     refused, 2 if the command line is wrong. After an error, nothing is simulated.
     """  # noqa: D301 - click's mark for a paragraph that is not wrapped
+    log = ctx.ensure_object(RemarkLog)
+    given = given_names(ctx)
+    now = current_time()
     if at is not None:
-        _refuse_beside_at(output)
+        _refuse_beside_at(output, given)
+    if "output" not in given and sys.stdout is not None and sys.stdout.isatty():
+        output = "calendar" if at is None else "summary"
     if script == "-" and "-" in paths:
         raise click.UsageError("--script and PATH cannot both be standard input; put one into a file")
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     range_needs_fleet = start.needs_zone or end.needs_zone
-    known_range = None if range_needs_fleet else time_range(start, end, Fleet(), display_tz)
-    with deferred_remarks():
-        whole = load_fleet(paths, allowed, selection.scope())
-        require_valid_fleet(whole, paths, "simulated")
-        fleet = _selected(whole, selection)
-        if at is not None:
-            _print_instant(fleet, at, output, display_tz)
-            return
-        begin, until = known_range or time_range(start, end, fleet, display_tz)
-        delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
-        opened_script = nullcontext(()) if script is None else open_script(script)
-        with opened_script as entries, progress("simulating"):
-            events, remarks = _selected_events(read_script(entries, whole, begin), fleet)
-            run = simulate(
-                read_by(fleet, current_time()), start=begin, end=until, delays=delays, script=events
-            )
-        if output == "csv" and not run.machines:
-            text = "-o csv has the phases of machines, and PATH has no machine"
-            remarks.append(warning("NoMachines", "-o csv", text, "-o json has the providers"))
-        remarks += (*past_warnings(fleet, begin, current_time()), *_applied_events(run, display_tz))
-        echo_remarks([*run.remarks, *remarks])
-    _print_in_format(run, "calendar" if _uses_terminal_format() else output, display_tz)
+    known_range = None if range_needs_fleet else time_range(start, end, Fleet(), now, display_tz)
+    whole = load_fleet(paths, allowed, selection.scope(), kustomize=kustomize)
+    log.add(whole.remarks)
+    require_valid_fleet(whole, paths, "simulated")
+    fleet = _selected(whole, selection)
+    if at is not None:
+        instant = instant_of(at, "--at", fleet, now, display_tz=display_tz)
+        fleet = exported_for(fleet, instant, now)
+        log.add(_remarks_at(fleet, instant, now))
+        _print_instant(fleet, instant, log.remarks, output, display_tz)
+        return
+    begin, until = known_range or time_range(start, end, fleet, now, display_tz)
+    delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
+    opened_script = nullcontext(()) if script is None else open_script(script)
+    with opened_script as entries, progress("simulating"):
+        events, remarks = _selected_events(read_script(entries, whole, begin), fleet)
+        run = simulate(read_by(fleet, now), start=begin, end=until, delays=delays, script=events)
+    if output == "csv" and not run.machines:
+        text = "-o csv has the phases of machines, and PATH has no machine"
+        remarks.append(warning("NoMachines", "-o csv", text, "-o json has the providers"))
+    remarks += (*past_warnings(fleet, begin, now), *_applied_events(run, display_tz))
+    log.echo([*run.remarks, *remarks])
+    _print_in_format(run, log.remarks, output, display_tz)
 
 
 def _applied_events(run: Run, display_tz: str | None) -> Iterator[Remark]:
@@ -186,53 +195,50 @@ def _applied_events(run: Run, display_tz: str | None) -> Iterator[Remark]:
             yield info("EventApplied", str(event), f"script:  {at}  {event}")
 
 
-def _uses_terminal_format() -> bool:
-    return not is_given("output") and sys.stdout is not None and sys.stdout.isatty()
+def _remarks_at(fleet: Fleet, instant: datetime, now: datetime) -> list[Remark]:
+    return [
+        *input_remarks(fleet),
+        *unknown_answers(fleet, through=instant),
+        *past_warnings(fleet, instant, now),
+        *calendar_warnings(fleet, instant, instant),
+        *holiday_warnings(fleet, instant, instant),
+        *stored_verdict_warnings(fleet, instant, now),
+    ]
 
 
-def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | None) -> None:
-    instant = instant_of(at, "--at", fleet, display_tz=display_tz)
-    fleet = exported_for(fleet, instant, current_time())
-    echo_remarks(
-        [
-            *input_remarks(fleet),
-            *unknown_answers(fleet, through=instant),
-            *past_warnings(fleet, instant, current_time()),
-            *calendar_warnings(fleet, instant, instant),
-            *holiday_warnings(fleet, instant, instant),
-            *stored_verdict_warnings(fleet, instant, current_time()),
-        ]
-    )
+def _print_instant(
+    fleet: Fleet, instant: datetime, remarks: list[Remark], output: str, display_tz: str | None
+) -> None:
     with progress("simulating"):
         machines = verdicts(fleet, instant)
         providers = answers(fleet, instant)
-        if _uses_terminal_format():
+        if output == "summary":
             click.echo("\n".join(summary_lines(machines, providers, display_tz)))
         else:
-            print_verdicts(machines, providers, output, display_tz)
+            print_verdicts(machines, providers, remarks, output, display_tz)
 
 
-def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
+def _print_in_format(run: Run, remarks: list[Remark], output: str, display_tz: str | None) -> None:
     if output == "calendar":
         print_calendar(run, display_tz)
     elif output == "html":
-        click.echo(page_of(of_run(run.fleet, run, logged_remarks()), display_tz))
+        click.echo(page_of(of_run(run.fleet, run, remarks), display_tz))
     elif output == "csv":
         print_records(run)
     else:
-        print_run(run, output, display_tz)
+        print_run(run, remarks, output, display_tz)
 
 
-def _refuse_beside_at(output: str) -> None:
+def _refuse_beside_at(output: str, given: Collection[str]) -> None:
     if output in (*_GRAPHIC_FORMATS, "csv"):
         raise click.UsageError(f"-o {output} and --at exclude each other; use --from")
-    if is_given("script"):
+    if "script" in given:
         raise click.UsageError(
             "--script and --at exclude each other; replace `--at TIME` with "
             "`--from START --to TIME -o table`: the last row of each machine is its state just before TIME"
         )
     for name, option in _NOT_WITH_AT.items():
-        if is_given(name):
+        if name in given:
             raise click.UsageError(f"{option} and --at exclude each other; remove one of them")
 
 

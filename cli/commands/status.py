@@ -7,22 +7,21 @@ from typing import Final
 
 import click
 
-from fivespot.cli.shared.fleets.in_cluster import read_fleet
-from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners, with_unreported_agents
+from fivespot.cli.doctor.examination import status_findings
+from fivespot.cli.doctor.site import read_site
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
-from fivespot.cli.shared.options.election import lease_options
+from fivespot.cli.shared.options.election import leader_options
 from fivespot.cli.shared.options.groups import group_options
-from fivespot.cli.shared.options.instants import ZONE, current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.options.instants import ZONE
 from fivespot.cli.shared.options.selection import machines_argument, selection_options
 from fivespot.cli.shared.printing.output import output_option
-from fivespot.cli.shared.printing.remarks import deferred_remarks, echo_remarks, record_remarks
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
 from fivespot.cli.status.screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.selection import Selection
-from fivespot.core.names import LEADER_LEASE
 from fivespot.core.public.remarks import info
 from fivespot.core.texts.phrases import join_first_names
 
@@ -41,17 +40,17 @@ _PAUSE_FACTOR: Final = 5
 @output_option("text", "json", "html")
 @cluster_and_user_options
 @group_options
-@lease_options(LEADER_LEASE)
+@leader_options
 @local_child_option
+@click.pass_obj
 def command(
+    log: RemarkLog,
     selection: Selection,
     watch: bool,
     display_tz: str | None,
     output: str,
     cluster: ClusterAccess,
     allowed: AllowedGroups,
-    lease_name: str | None,
-    lease_namespace: str,
     allow_local_child: bool,
 ) -> None:
     """Show the fleet of a cluster: totals, what needs attention and its remedy, and the next changes.
@@ -68,31 +67,30 @@ def command(
         raise click.UsageError("--watch and -o html exclude each other; remove one of them")
 
     async def run() -> None:
-        async with await cluster.connect() as gateway:
+        async with cluster.open(allow_local=allow_local_child) as connection:
 
             async def read() -> Overview:
-                await use_sandbox_clock_if_any(gateway)
-                fleet = await read_fleet(gateway, selection, allowed)
-                obstacles = await read_obstacles_and_owners(
-                    gateway, fleet.machines, lease_namespace, lease_name, allow_local=allow_local_child
-                )
-                obstacles = await with_unreported_agents(gateway, fleet.machines, obstacles, current_time())
-                return of_cluster(fleet, current_time(), obstacles)
+                async with connection.renewed() as fresh:
+                    site = await read_site(fresh, selection, allowed, for_doctor=False)
+                    findings = await status_findings(site)
+                log.add_denials(each.denial for each in findings)
+                return of_cluster(site.fleet, site.now, findings)
 
             with progress("reading the cluster"):
                 first = await read()
-            screen = StatusScreen(output, display_tz, _describe_scope(selection, gateway.namespace))
+            screen = StatusScreen(
+                output, display_tz, _describe_scope(selection, connection.gateway.namespace)
+            )
             if watch:
                 with screen.refreshing():
-                    screen.show(first)
+                    screen.show(first, log.remarks)
                     del first  # free its memory, since the refresh never returns
-                    await _refresh_forever(read, screen)
+                    await _refresh_forever(log, read, screen)
             else:
-                with deferred_remarks():
-                    if not first.fleet.machines and not selection.all_namespaces:
-                        echo_remarks([info("NoMachines", "", "To look in all namespaces, add -A.")])
-                    screen.show(first)
-                record_remarks(first.remarks)
+                if not first.fleet.machines and not selection.all_namespaces:
+                    log.add([info("NoMachines", "", "To look in all namespaces, add -A.")])
+                screen.show(first, log.remarks)
+                log.record(first.remarks)
 
     asyncio.run(run())
 
@@ -107,13 +105,15 @@ def _describe_scope(selection: Selection, default_namespace: str) -> str:
     return f"{where} with {selection.selector}" if selection.selector else where
 
 
-async def _refresh_forever(read: Callable[[], Awaitable[Overview]], screen: StatusScreen) -> None:
+async def _refresh_forever(
+    log: RemarkLog, read: Callable[[], Awaitable[Overview]], screen: StatusScreen
+) -> None:
     refresh_seconds = 0.0
     while True:
         await asyncio.sleep(max(_REFRESH_SECONDS, _PAUSE_FACTOR * refresh_seconds))
         started_at = time.monotonic()
         try:
-            screen.show(await read())
+            screen.show(await read(), log.remarks)
             refresh_seconds = time.monotonic() - started_at
         except FivespotError as error:
             screen.show_failure(str(error))

@@ -11,6 +11,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, 
 from fivespot.adapters.kube.client.gateway import MAX_IN_FLIGHT, Gateway
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.cli.diff.rules.applying import stored_objects
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.shared.fleets.rules.apply_patch import (
     after_takeover,
     apply_patch,
@@ -19,9 +20,8 @@ from fivespot.cli.shared.fleets.rules.apply_patch import (
     last_applied,
     with_last_applied,
 )
-from fivespot.cli.shared.fleets.server_time import sandbox_time
-from fivespot.core.errors import InvalidSpec
-from fivespot.core.library.fleet import Document, Fleet, Problem, object_label
+from fivespot.core.errors import Denial, InvalidSpec
+from fivespot.core.library.fleet import Document, Fleet, Problem, object_key, object_label
 from fivespot.core.library.provider_copies import without_copies
 from fivespot.core.names import MACHINE_GROUP, PROVIDER_GROUP
 
@@ -52,17 +52,19 @@ class Preview:
     Attributes:
         answers: the objects as they would be stored.
         guessed: the objects whose result is not certain, grouped by the reason.
+        denials: the missing permission behind each such reason that has one.
         unrecorded: the documents of stored objects from which a client-side apply removes no field.
     """
 
     answers: dict[str, Object] = attrs.field(factory=dict)
     guessed: dict[str, list[str]] = attrs.field(factory=dict)
+    denials: dict[str, Denial | None] = attrs.field(factory=dict)
     refused: list[Problem] = attrs.field(factory=list)
     unrecorded: list[Document] = attrs.field(factory=list)
 
 
 async def preview_apply(
-    gateway: Gateway,
+    connection: Connection,
     documents: Iterable[Document],
     old: Fleet,
     flags: ApplyFlags,
@@ -77,8 +79,8 @@ async def preview_apply(
     stored = stored_objects(old)
     ours = filter(_is_machine_or_provider, without_copies(documents))
     remaining = (each for each in ours if None in scopes or each.body["metadata"]["namespace"] in scopes)
-    in_sandbox = await sandbox_time(gateway) is not None
-    previewer = _Previewer(gateway=gateway, flags=flags, stored=stored, in_sandbox=in_sandbox)
+    in_sandbox = await connection.is_sandbox()
+    previewer = _Previewer(gateway=connection.gateway, flags=flags, stored=stored, in_sandbox=in_sandbox)
 
     async def worker() -> None:
         for document in remaining:
@@ -145,12 +147,15 @@ class _Previewer:
     ) -> str:
         """If the real apply would fail too, the result is certain: add it to `preview.refused`."""
         if isinstance(error, Forbidden) and _RBAC_DENIAL.search(error.message):
-            return self._denials.setdefault(permission, f"you may not send a dry run; {error.advice()}")
+            why = self._denials.setdefault(permission, f"you may not send a dry run; {error.advice()}")
+            self.preview.denials.setdefault(why, error.denial)
+            return why
         refusal = _refusal(error)
         if not refusal:
             return f"the dry run failed: {getattr(error, 'message', error)}"
-        label = object_label(document.body)
-        self.preview.refused.append(document.origin.problem(label, InvalidSpec("", None, refusal)))
+        self.preview.refused.append(
+            document.origin.problem(object_key(document.body), InvalidSpec("", None, refusal))
+        )
         return ""
 
 

@@ -1,12 +1,13 @@
 """The two fleets that `5spot diff` compares: from two paths, or from a cluster and a path."""
 
-import gc
 from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
 
 import attrs
 import click
 
 from fivespot.adapters.files.collector import without_garbage_collection
+from fivespot.adapters.files.fleet import Contents
 from fivespot.cli.diff.rules.applying import (
     applied,
     applied_pauses,
@@ -17,6 +18,7 @@ from fivespot.cli.diff.rules.applying import (
 from fivespot.cli.diff.rules.edits import edited_fields, edited_specs
 from fivespot.cli.diff.rules.first_drain import new_nodes
 from fivespot.cli.shared.fleets.from_files import (
+    explained_by,
     load_documents,
     require_no_fleet_problems,
     require_no_problems,
@@ -24,10 +26,10 @@ from fivespot.cli.shared.fleets.from_files import (
 )
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.options.cluster import ClusterAccess
-from fivespot.cli.shared.options.instants import use_sandbox_clock_if_any
-from fivespot.cli.shared.printing.remarks import echo_remarks
+from fivespot.cli.shared.options.instants import current_time
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
+from fivespot.core.errors import denial_of
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.public.remarks import Remark, warning
@@ -44,6 +46,8 @@ class FleetChange:
     """The fleet before and after a change of manifests.
 
     Attributes:
+        now: the present; with a cluster, by its clock.
+        remarks: on the files that were left out, or on the results that are only a guess.
         unselected_machines: the machines of the namespaces that are not compared.
         written: `namespace/name` of the machines in the manifests, if a cluster keeps the others.
         nodes: the plain Nodes of new machines, by name; None if they were not read.
@@ -51,16 +55,17 @@ class FleetChange:
 
     old: Fleet
     new: Fleet
+    now: datetime
+    remarks: tuple[Remark, ...] = ()
     obstacles: Obstacles = attrs.field(factory=Obstacles)
     unselected_machines: Fleet = attrs.field(factory=Fleet)
     written: frozenset[str] = frozenset()
     nodes: Mapping[str, NodeView] | None = None
 
 
-def _read_documents(path: str) -> list[Document]:
-    documents, problems = load_documents([path])
-    require_no_problems(problems, "compared")
-    return documents
+def _documents_of(contents: Contents) -> list[Document]:
+    require_no_problems(contents.problems, "compared")
+    return contents.documents
 
 
 def _consume_into_namespace(documents: list[Document], namespace: str) -> Iterator[Document]:
@@ -83,53 +88,47 @@ def _checked_fleet(fleet: Fleet) -> Fleet:
 
 
 @without_garbage_collection()
-def from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> FleetChange:
+def from_files(
+    old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups, *, kustomize: bool
+) -> FleetChange:
     """Return the change from the manifests at `old_path` to those at `new_path`.
 
     An object that `new_path` lacks counts as deleted.
     """
     namespace = selection.namespace or DEFAULT_NAMESPACE
-    old = _checked_fleet(
-        Fleet.from_documents(
-            _consume_into_namespace(_read_documents(old_path), namespace), allowed=allowed, strict=False
-        )
-    )
-    new = _checked_fleet(
-        applied(
-            _consume_into_namespace(_read_documents(new_path), namespace), old, prune=True, allowed=allowed
-        )
-    )
-    if not old.machines and not new.machines:
-        # Without machines, the report would show no changed hours, even after an edit of a schedule.
-        message = (
-            f"no ScheduledMachine in {old_path} or {new_path}; name folders that also have the machines, "
-            "or leave out OLD to compare with the cluster"
-        )
-        raise click.ClickException(message)
-    # Both fleets live to the end. Searching them for garbage would take a tenth of the command's time.
-    gc.freeze()
-    click.get_current_context().call_on_close(gc.unfreeze)
-    return FleetChange(old, new)
+    remarks: list[Remark] = []
+
+    def documents_in(path: str) -> Iterator[Document]:
+        contents = load_documents([path], kustomize=kustomize)
+        remarks.extend(contents.remarks)
+        return _consume_into_namespace(_documents_of(contents), namespace)
+
+    with explained_by(remarks):
+        old = _checked_fleet(Fleet.from_documents(documents_in(old_path), allowed=allowed, strict=False))
+        new = _checked_fleet(applied(documents_in(new_path), old, prune=True, allowed=allowed))
+        if not old.machines and not new.machines:
+            # Without machines, the report would show no changed hours, even after an edit of a schedule.
+            message = (
+                f"no ScheduledMachine in {old_path} or {new_path}; name folders that also have the machines, "
+                "or leave out OLD to compare with the cluster"
+            )
+            raise click.ClickException(message)
+    return FleetChange(old, new, current_time(), tuple(remarks))
 
 
 async def from_cluster(
     cluster: ClusterAccess,
     path: str,
+    contents: Contents,
     selection: Selection,
     allowed: AllowedGroups,
     *,
-    lease: tuple[str, str | None],
     flags: ApplyFlags,
 ) -> FleetChange:
-    """Return the change that applying the manifests at `path` would make in the cluster.
-
-    The API server computes the result in a dry run. `lease` has the namespace and the name of the
-    controller's Lease.
-    """
-    # Import the client late: a comparison of two paths does not need it.
-
-    documents = _read_documents(path)
-    async with await cluster.connect() as gateway:
+    """Return the change that applying the `contents` of `path` would make, by dry runs in the cluster."""
+    documents = _documents_of(contents)
+    async with cluster.open() as connection:
+        gateway = connection.gateway
         default_namespace = selection.namespace or gateway.namespace
         scopes = _namespaces_to_compare(documents, path, selection, default_namespace, allowed)
         selections = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
@@ -137,7 +136,7 @@ async def from_cluster(
         pauses_in_manifests = applied_pauses(in_namespace(each, default_namespace) for each in documents)
         written = machine_keys(in_namespace(each, default_namespace) for each in documents)
         namespaced_documents = (in_namespace(each, default_namespace) for each in documents)
-        preview = await preview_apply(gateway, namespaced_documents, old, flags, scopes)
+        preview = await preview_apply(connection, namespaced_documents, old, flags, scopes)
         new = applied(
             _consume_into_namespace(documents, default_namespace),
             old,
@@ -149,14 +148,16 @@ async def from_cluster(
         require_no_fleet_problems(new, "compared")
         require_no_problems(preview.refused, "compared")
         old, new = await _with_missing_providers(gateway, old, new, scopes)
-        obstacles = await read_obstacles(gateway, new.machines, *lease)
-        nodes, node_warnings = await read_nodes(gateway, new_nodes(old, new))
+        obstacles = await read_obstacles(connection, new.machines)
+        nodes, node_warnings = await read_nodes(connection, new_nodes(old, new))
         others, host_warnings = await _read_unselected_machines(gateway, old, new, scopes, allowed)
         obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *node_warnings, *host_warnings))
-        await use_sandbox_clock_if_any(gateway)
-    echo_remarks(_guess_warnings(preview, old, new, allowed))
+        now = await connection.now()
+    guesses = tuple(_guess_warnings(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(pauses_in_manifests)
-    return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, written, nodes)
+    return FleetChange(
+        old.with_pauses(obstacles.pauses), new, now, guesses, obstacles, others, written, nodes
+    )
 
 
 def _namespaces_to_compare(
@@ -196,8 +197,9 @@ async def _read_unselected_machines(
         adds_host = any(each.view.host not in old_hosts for each in new.machines)
         if not adds_host:
             return Fleet(), ()
+        text = f"could not be checked: {error}"
         return Fleet(), (
-            warning("CouldNotCheck", "hosts of other namespaces", f"could not be checked: {error}"),
+            warning("CouldNotCheck", "hosts of other namespaces", text, denial=denial_of(error)),
         )
 
 
@@ -223,7 +225,12 @@ def _guess_warnings(preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGr
     """Yield warnings about the objects whose result is a guess, and about the fields that kubectl keeps."""
     for why, labels in sorted(preview.guessed.items()):
         names = join_first_names(labels)
-        yield warning("ResultGuessed", names, f"the result for {names} is a guess: {why}")
+        yield warning(
+            "ResultGuessed",
+            names,
+            f"the result for {names} is a guess: {why}",
+            denial=preview.denials.get(why),
+        )
     if preview.unrecorded:
         # `new` is kubectl's result. In `replaced`, the manifests replace the stored specs instead. So the two
         # differ in the fields that kubectl keeps.
@@ -252,12 +259,8 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
     If each fleet were filtered alone, a changed label would look like a removed machine.
     """
     matching = selection.of(_joined(old, new))
-    if not matching.machines:
-        if selection.selector or selection.namespace:
-            raise click.ClickException(
-                "no ScheduledMachine matches, so nothing was compared; check -n and -l"
-            )
-        echo_remarks([warning("NoMachines", "", "no ScheduledMachine was compared", "check -n and -l")])
+    if not matching.machines and (selection.selector or selection.namespace):
+        raise click.ClickException("no ScheduledMachine matches, so nothing was compared; check -n and -l")
     # Also keep each machine that shares its host with a matching machine: only one of the two can join.
     hosts = {machine.host_key for machine in matching.machines if machine.view.host}
     sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)

@@ -1,17 +1,8 @@
-"""`5spot doctor`: check that the clusters have all that the controller needs, and say how to fix the rest.
+"""The checks of `5spot doctor`, of which `5spot status` shows some: has the controller all that it needs?
 
-It reads the management cluster and the child clusters as the controller does. It writes nothing: the server
-stores neither dry runs nor access reviews. Each check returns `Remark`s. A read that fails usually gives
-the warning "could not be checked", and the other checks go on.
+Start at `table`. Each of its rows names a pure rule, and the reads whose results the rule gets. `check` has
+the loop that runs rows, and turns a failed read into a remark. `examination` runs it for each command.
 
-`rules` is pure, and judges objects. The modules beside it read them, often for the rule of the same name.
-Start at `Examination.sections` in `examination`. The click command, `cli/commands/doctor.py`, prints the
-sections. The checks that other commands make too are in `cli/shared/health/`.
-
-Three parameters recur:
-
-* `subject` is the title of a check's results.
-* `subject_suffix` is appended to that title, to name a child cluster.
-* `account` is the namespace and name of the ServiceAccount whose permissions are checked; None for the
-  gateway's own user.
+The checks read the management cluster and the child clusters as the controller does. They write nothing: the
+server stores neither dry runs nor access reviews. No result quotes a refused value, which may be a secret.
 """

@@ -11,8 +11,8 @@ from typing import Final
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import PODS
-from fivespot.cli.shared.fleets.server_time import sandbox_time
-from fivespot.cli.shared.health.outages import cluster_gateway, nodes_named
+from fivespot.cli.shared.connection import Connection
+from fivespot.cli.shared.health.outages import cluster_of_node, nodes_named
 from fivespot.cli.shared.health.rules.tainted_nodes import NodeAndTaint, taints_of_machines
 from fivespot.core.decision.lending import is_lent, unreachable
 from fivespot.core.decision.node.drain import has_to_go
@@ -25,7 +25,7 @@ _TIMEOUT: Final = 3.0
 
 
 async def read_taints_and_pods(
-    gateway: Gateway, machine: MachineView, *, allow_local: bool
+    connection: Connection, machine: MachineView
 ) -> tuple[Sequence[NodeAndTaint], Sequence[str] | None]:
     """Return the foreign taints of the machine's Node, and the `namespace/name` of its borrowers' pods.
 
@@ -36,15 +36,13 @@ async def read_taints_and_pods(
     name = machine.host_node_name
     if not name or (unreachable(machine.status.conditions) and not machine.intent.in_own_cluster):
         return taints, pods
-    if not machine.intent.in_own_cluster:
-        allow_local = allow_local or await sandbox_time(gateway) is not None
     # Any error is possible: a tenant may have written anything into the Secret with the kubeconfig.
     with contextlib.suppress(Exception):
-        async with cluster_gateway(gateway, machine, _TIMEOUT, allow_local=allow_local) as reached:
+        async with cluster_of_node(connection, machine, _TIMEOUT) as reached:
             with contextlib.suppress(ApiError):  # the user may still have the right to list pods
                 taints = taints_of_machines([machine], await nodes_named(reached, [name]))
             if is_lent(machine.status):
-                pods = await _borrowers_pods(reached, name)
+                pods = await _borrowers_pods(reached.gateway, name)
     return taints, pods
 
 

@@ -16,7 +16,7 @@ from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.reading.child_cluster import read_node
-from fivespot.core.errors import FivespotError
+from fivespot.core.errors import Denial, FivespotError, denial_of
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE
 from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import one_line
@@ -44,6 +44,7 @@ class ClusterReading:
         nodes: all Nodes by name; None if they were not read.
         views: the views of those that the machines name.
         pods: the pods of each open Node that gets its first machine, by the name of the Node.
+        denials: the missing permissions that have left something unread.
     """
 
     stored: Stored = attrs.field(factory=Stored)
@@ -54,6 +55,7 @@ class ClusterReading:
     views: Mapping[str, NodeView] = attrs.field(factory=dict)
     pods: Mapping[str, Sequence[PodView] | None] = attrs.field(factory=dict)
     notes: list[Remark] = attrs.field(factory=list)
+    denials: list[Denial | None] = attrs.field(factory=list)
 
     def placed(self, body: Manifest) -> Manifest:
         """Return a manifest with a namespace: its own, or else that of the kubeconfig's context."""
@@ -114,6 +116,7 @@ def read_cluster(
             reading.why_unread = "no kubeconfig"
         elif options.overwrite:
             reading.why_unread = one_line(str(error)) or f"no answer within {timeout_seconds} s"
+            reading.denials.append(denial_of(error))
         else:
             raise FivespotError(f"{error}\n{_NOTHING_PRINTED}") from error
     return reading
@@ -135,6 +138,7 @@ async def _read_namespace(
         if not options.overwrite:
             raise
         reading.why_unread = f"namespace {namespace}: {one_line(str(error))}"
+        reading.denials.append(error.denial)
         name = name or STOCK_NAME
     if name:
         namesakes, reasons = await existing.read_namesakes(gateway, namespace, name)
@@ -161,6 +165,7 @@ async def _read_nodes(gateway: Gateway, reading: ClusterReading, machines: Seque
     except errors.Forbidden as error:
         text = f"the Nodes and their pods are not checked: {one_line(str(error))}"
         reading.notes.append(warning("NodesUnread", "", text))
+        reading.denials.append(error.denial)
         return
     reading.views = {name: read_node(nodes[name]) for name in map(host_of, machines) if name in nodes}
     with_machine = reading.stored.hosts

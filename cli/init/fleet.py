@@ -37,13 +37,14 @@ from fivespot.cli.init.rules.report import report, step
 from fivespot.cli.init.rules.taint import taint_notes
 from fivespot.cli.init.schedule import advice_on_name, local_zone
 from fivespot.cli.shared.printing.output import echo_manifests
-from fivespot.cli.shared.printing.remarks import echo_groups, take_deferred
+from fivespot.cli.shared.printing.remarks import echo_groups
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.library.linting.k0s_reset import grouped_reset_remarks
 from fivespot.core.library.linting.program_names import doubtful_entries
 from fivespot.core.library.linting.reservation import reserves_memory
-from fivespot.core.public.remarks import Level, Remark, info, warning
+from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
 
@@ -126,6 +127,7 @@ def _require_owners_protected(
 
 
 def print_fleet(
+    log: RemarkLog,
     options: InitOptions,
     pattern: FleetPattern,
     lent: Output,
@@ -143,7 +145,7 @@ def print_fleet(
         echo_manifests(manifests if keeps_namespace else [*unplaced], options.output)
     remarks = [
         info("OutputSummary", "", f"printed {count}{f' like {pattern.identity[0]}' if options.like else ''}"),
-        *take_deferred(Level.INFO),
+        *log.waiting,
         *output.notes,
         *reading.notes,
         *apply_notes(lent.providers, lent.machines, reading.stored),
@@ -165,6 +167,7 @@ def print_fleet(
         remarks += _node_remarks(options, pattern, lent.machines, reading)
     elif lent.machines:
         remarks += _cluster_api_remarks(options, lent.machines)
+    log.record(remarks)
     echo_groups(report(remarks, f"How the {'Nodes were' if options.nodes else 'sheet was'} read:"))
 
 

@@ -65,6 +65,7 @@ class InitOptions:
     reserve_memory: str | None
     reserve_disk: str | None
     allowed: AllowedGroups
+    kustomize: bool
     output: str
     cluster: ClusterAccess
 

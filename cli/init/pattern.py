@@ -31,20 +31,21 @@ from fivespot.cli.init.rules.schedule_column import without_schedule
 from fivespot.cli.init.rules.schedule_file import with_schedules_of_files
 from fivespot.cli.init.rules.taint import with_taint, without_taint
 from fivespot.cli.init.schedule import read_schedules
-from fivespot.cli.shared.fleets.from_files import load_documents, require_valid_fleet
-from fivespot.cli.shared.printing.remarks import echo_remarks
+from fivespot.cli.shared.fleets.from_files import explained_by, load_documents, require_valid_fleet
 from fivespot.core.agent.config.mistakes import title_note
 from fivespot.core.errors import FivespotError, short_repr_for_message
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, WAKE_UP
-from fivespot.core.public.remarks import note, warning
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import join_first_names
 
 
-def fleet_pattern(options: InitOptions) -> FleetPattern:
-    """Return the pattern with all options but `--program`, which `pattern_for_hosts` adds."""
+def fleet_pattern(options: InitOptions) -> tuple[FleetPattern, list[Remark]]:
+    """Return the pattern with all options but `--program`, which `pattern_for_hosts` adds; and remarks."""
     path = options.like
-    pattern = default_pattern(options.cluster_name) if path is None else _file_pattern(options, path)
+    pattern, remarks = (
+        (default_pattern(options.cluster_name), []) if path is None else _file_pattern(options, path)
+    )
     require_one_way_of_lending(options, pattern)
     pattern = attrs.evolve(
         pattern,
@@ -55,35 +56,38 @@ def fleet_pattern(options: InitOptions) -> FleetPattern:
     )
     if pattern.is_plain and (secret := pattern.machine["spec"].get("kubeconfigSecretRef")):
         text = f"the Nodes must be those of the cluster in Secret {secret['name']}, and are not checked"
-        echo_remarks([note("NodesOfOtherCluster", "", text)])
+        remarks.append(note("NodesOfOtherCluster", "", text))
     if not options.schedule_files:
-        return attrs.evolve(pattern, providers=()) if options.schedule_name else pattern
-    schedules = read_schedules(options.schedule_files, options.allowed)
+        return attrs.evolve(pattern, providers=()) if options.schedule_name else pattern, remarks
+    schedules, on_files = read_schedules(options.schedule_files, options.allowed, kustomize=options.kustomize)
+    remarks += on_files
     if options.schedule_by is not None:
-        return without_schedule(pattern, schedules)
-    pattern, remarks = with_schedules_of_files(pattern, schedules, datetime.now(UTC))
-    echo_remarks(remarks)
-    return pattern
+        return without_schedule(pattern, schedules), remarks
+    with explained_by(remarks):
+        pattern, on_schedules = with_schedules_of_files(pattern, schedules, datetime.now(UTC))
+    return pattern, [*remarks, *on_schedules]
 
 
-def _file_pattern(options: InitOptions, path: str) -> FleetPattern:
-    documents, problems = load_documents([path])
-    fleet = Fleet.from_documents(documents, problems, options.allowed, strict=False)
-    require_valid_fleet(fleet, [path], done="printed")
+def _file_pattern(options: InitOptions, path: str) -> tuple[FleetPattern, list[Remark]]:
+    contents = load_documents([path], kustomize=options.kustomize)
+    fleet = Fleet.from_documents(contents.documents, contents.problems, options.allowed, strict=False)
     for_nodes = bool(options.nodes) if options.nodes or options.cluster_name else None
-    bodies = [document.body for document in documents]
-    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
+    bodies = [document.body for document in contents.documents]
+    remarks = [*contents.remarks]
+    with explained_by(remarks):
+        require_valid_fleet(fleet, [path], done="printed")
+        pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     name = pattern.machine["metadata"]["name"]
     if state:
         text = f"these are not copied, also not to {name} itself: {', '.join(state)}"
-        echo_remarks([warning("StateNotCopied", name, text)])
+        remarks.append(warning("StateNotCopied", name, text))
     if options.cluster_name is None:
-        return pattern
+        return pattern, remarks
     moved = for_cluster(pattern, options.cluster_name)
     for key in pattern.machine["spec"].keys() - moved.machine["spec"].keys():
         text = f"spec.{key} is not copied, because --cluster names another cluster"
-        echo_remarks([warning("FieldOfOtherCluster", f"spec.{key}", text)])
-    return moved
+        remarks.append(warning("FieldOfOtherCluster", f"spec.{key}", text))
+    return moved, remarks
 
 
 def _with_settings(machine: Manifest, options: InitOptions) -> Manifest:
@@ -115,8 +119,11 @@ def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value}
 
 
-def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Collection[str]) -> FleetPattern:
-    """Return the pattern with its programs. Fail if it contradicts the hosts' known `columns`."""
+def pattern_for_hosts(
+    options: InitOptions, pattern: FleetPattern, columns: Collection[str]
+) -> tuple[FleetPattern, list[Remark]]:
+    """Return the pattern with its programs, and remarks. Fail if it contradicts the known `columns`."""
+    remarks = []
     has_hours = any(column in columns for column in HOUR_COLUMNS)
     if options.timezone and not has_hours and (options.schedule_files or options.like):
         raise click.UsageError(
@@ -132,7 +139,7 @@ def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Coll
             )
         if not pattern.providers:
             text = f"{options.like} lacks {' '.join(schedule_of(pattern.machine))}, so the output does, too"
-            echo_remarks([warning("PatternLacksSchedule", options.like, text)])
+            remarks.append(warning("PatternLacksSchedule", options.like, text))
     if "spec.killIfCommands" in fields and not options.programs and "programs" not in columns:
         raise FivespotError(
             f"--like: the machines of {options.like} differ in their programs; "
@@ -140,12 +147,16 @@ def pattern_for_hosts(options: InitOptions, pattern: FleetPattern, columns: Coll
         )
     if others := {*fields} - {"spec.schedule", "spec.killIfCommands"}:
         text = f"the machines of {options.like} differ in {join_first_names(others, 20)}"
-        echo_remarks([note("PatternMachinesDiffer", "", f"{text}; the copies follow {pattern.identity[0]}")])
+        remarks.append(note("PatternMachinesDiffer", "", f"{text}; the copies follow {pattern.identity[0]}"))
     machine = with_shared_programs(pattern.machine, pattern.others)
-    return attrs.evolve(pattern, machine=_with_programs(machine, options) if options.programs else machine)
+    if options.programs:
+        machine, on_programs = _with_programs(machine, options)
+        remarks += on_programs
+    return attrs.evolve(pattern, machine=machine), remarks
 
 
-def _with_programs(before: Manifest, options: InitOptions) -> Manifest:
+def _with_programs(before: Manifest, options: InitOptions) -> tuple[Manifest, list[Remark]]:
+    remarks = []
     machine = with_value(before, "spec.killIfCommands", [*dict.fromkeys(options.programs)])
     if (mistake := program_mistake(machine, options.allowed)) is not None:
         raise click.BadParameter(
@@ -155,6 +166,5 @@ def _with_programs(before: Manifest, options: InitOptions) -> Manifest:
         if why := why_no_program(program):
             raise click.BadParameter(f"{short_repr_for_message(program)}: {why}", param_hint="'--program'")
         if text := title_note(program):
-            echo_remarks([warning("EntryReadAsFile", f"--program {short_repr_for_message(program)}", text)])
-    echo_remarks(lost_program_warnings(before, [machine]))
-    return machine
+            remarks.append(warning("EntryReadAsFile", f"--program {short_repr_for_message(program)}", text))
+    return machine, [*remarks, *lost_program_warnings(before, [machine])]

@@ -1,8 +1,7 @@
-"""Read the file of `5spot init SHEET`, and decide the use of each column."""
+"""Read the rows of `5spot init SHEET`, and decide the use of each column."""
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
-from typing import BinaryIO
 
 import attrs
 import click
@@ -20,21 +19,11 @@ from fivespot.cli.init.rules.columns import (
 )
 from fivespot.cli.init.rules.formula_errors import formula_problems
 from fivespot.cli.init.rules.labels import inherited_columns
-from fivespot.cli.init.rules.notes import code_page_notes
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.row_selection import Selection, select_rows
-from fivespot.cli.init.rules.sheet import (
-    MAX_BYTES,
-    Sheet,
-    SheetRow,
-    column_name,
-    decoded_sheet,
-    filled_columns,
-    read_sheet,
-)
+from fivespot.cli.init.rules.sheet import Sheet, SheetRow, column_name, filled_columns, read_sheet
 from fivespot.cli.init.rules.spelling import label_key
 from fivespot.cli.shared.fleets.from_files import require_no_problems
-from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.core.library.fleet import Problem
 from fivespot.core.texts.phrases import join_first_names
 
@@ -57,9 +46,9 @@ class Columns:
 
 
 def read_rows(
-    options: InitOptions, pattern: FleetPattern, file: BinaryIO
+    options: InitOptions, pattern: FleetPattern, text: str, file: str
 ) -> tuple[Sheet, Selection, Columns]:
-    """Parse the CSV file for the pattern's way of lending. The rows lack the cells that `--ignore` names."""
+    """Parse the CSV text for the pattern's way of lending. The rows lack the cells that `--ignore` names."""
     kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
     # The parser expects the Node in the column `name`, so `--column node=X` becomes `--column name=X`.
     aliases = NODE_HEADINGS if pattern.is_plain else ()
@@ -68,9 +57,7 @@ def read_rows(
     labels = [*map(column_name, options.labels), *(it for it in mapped if it not in known)]
     implied = [*map(column_name, pattern.machine["metadata"].get("labels", {}))]
     implied += [ROOM] if pattern.is_plain else []
-    text, code_page = decoded_sheet(file.read(MAX_BYTES + 1), file.name)
-    echo_remarks(code_page_notes(file.name, code_page))  # now, so that it also follows each refusal
-    sheet = read_sheet(text, file.name, mapped, [*known, *labels, *implied], kind)
+    sheet = read_sheet(text, file, mapped, [*known, *labels, *implied], kind)
     by = column_of(options.schedule_by, sheet, option="--schedule-by") if options.schedule_by else None
     ignored = {sheet.indexes[column_of(heading, sheet, option="--ignore")] for heading in options.ignored}
     if needed := [it for it in (*kind.required, by) if it and sheet.indexes[it] in ignored]:

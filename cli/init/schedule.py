@@ -14,9 +14,10 @@ from click.shell_completion import CompletionItem
 from fivespot.adapters.files.unread import ENDINGS
 from fivespot.cli.init.rules.pattern import OfferedSchedules
 from fivespot.cli.init.rules.schedule_file import require_distinct_names, schedules_in
-from fivespot.cli.shared.fleets.from_files import PATH, load_fleet, require_no_fleet_problems
+from fivespot.cli.shared.fleets.from_files import PATH, explained_by, load_fleet, require_no_fleet_problems
 from fivespot.cli.shared.options.objects import OBJECT
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.public.remarks import Remark
 from fivespot.core.schedule.typed_hours import read_zone
 from fivespot.core.times import zones
 
@@ -58,15 +59,20 @@ class NameOrFile(click.ParamType[str | ScheduleFile]):
         return PATH.shell_complete(ctx, param, incomplete)
 
 
-def read_schedules(files: Iterable[ScheduleFile], allowed: AllowedGroups) -> OfferedSchedules:
-    """Return the schedules of the files. End the command if one has none, or is invalid."""
+def read_schedules(
+    files: Iterable[ScheduleFile], allowed: AllowedGroups, *, kustomize: bool
+) -> tuple[OfferedSchedules, list[Remark]]:
+    """Return the schedules of the files, and remarks. End the command if one has none, or is invalid."""
     by_file = {}
-    for file in files:
-        fleet = load_fleet([file.path], allowed)
-        require_no_fleet_problems(fleet, done="printed")
-        by_file[file.label] = schedules_in(fleet, file.label)
-    require_distinct_names(schedules := OfferedSchedules(by_file))
-    return schedules
+    remarks: list[Remark] = []
+    with explained_by(remarks):
+        for file in files:
+            fleet = load_fleet([file.path], allowed, kustomize=kustomize)
+            remarks += fleet.remarks
+            require_no_fleet_problems(fleet, done="printed")
+            by_file[file.label] = schedules_in(fleet, file.label)
+        require_distinct_names(schedules := OfferedSchedules(by_file))
+    return schedules, remarks
 
 
 def advice_on_name(name: str) -> str:

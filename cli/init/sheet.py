@@ -27,23 +27,26 @@ from fivespot.cli.init.rules.owners import owner_test
 from fivespot.cli.init.rules.pattern import FleetPattern
 from fivespot.cli.init.rules.programs import lost_program_warnings
 from fivespot.cli.init.rules.row_selection import Selection
-from fivespot.cli.init.rules.sheet import Sheet, column_name
+from fivespot.cli.init.rules.sheet import MAX_BYTES, Sheet, column_name, decoded_sheet
 from fivespot.cli.init.rules.stock_schedule import has_stock_hours
 from fivespot.cli.init.schedule import local_zone
 from fivespot.cli.init.sheet_schedules import require_options_used, with_schedules
 from fivespot.cli.shared.fleets.from_files import require_no_problems
-from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.errors import FivespotError
 from fivespot.core.library.fleet import Problem
 from fivespot.core.public.remarks import warning
 from fivespot.core.texts.phrases import count_with_noun
 
 
-def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> None:
+def print_rows(log: RemarkLog, options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> None:
     """Print the manifests for the rows of a CSV file, and on standard error how it was read."""
-    sheet, selection, columns = read_rows(options, pattern, file)
-    pattern = pattern_for_hosts(options, pattern, columns.known)
+    text, code_page = decoded_sheet(file.read(MAX_BYTES + 1), file.name)
+    log.add(notes.code_page_notes(file.name, code_page))  # now, so that it also follows each refusal
+    sheet, selection, columns = read_rows(options, pattern, text, file.name)
+    pattern, pattern_remarks = pattern_for_hosts(options, pattern, columns.known)
+    log.add(pattern_remarks)
     if selection.chosen:
         require_agent(options, pattern, has_programs=any("programs" in row.cells for row in selection.chosen))
     pattern, label_notes = without_host_metadata(pattern, sheet.rows, columns.labels, options.labels)
@@ -61,6 +64,7 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     except FivespotError:
         _end_if_problems(problems)
         raise
+    log.add_denials(reading.denials)
     _end_if_problems([*problems, *_cluster_problems(sheet, columns, row_machines, reading)])
     node_labels = [key for key in options.labels if column_name(key) not in columns.labels]
     chosen = [*map(reading.placed, wanted.machines)]
@@ -84,7 +88,7 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
         text = "without the cluster, left-out hosts may stay lent"
         others += Output(notes=[warning("NothingSwitchedOff", "", text)])
     if not lent.machines and not others.machines:
-        echo_remarks(others.notes)
+        log.add(others.notes)
         raise row_selection.empty_selection_error(sheet, selection)
     lent += Output(
         notes=[
@@ -101,7 +105,7 @@ def print_rows(options: InitOptions, pattern: FleetPattern, file: BinaryIO) -> N
     # The consent label of a plain Node names the namespace.
     named = {each.namespace for each in row_machines} | {pattern.machine["metadata"].get("namespace")}
     named |= {it["metadata"]["namespace"] for it in others.machines} - {reading.namespace}
-    print_fleet(options, pattern, lent, others, reading, keeps_namespace=pattern.is_plain or any(named))
+    print_fleet(log, options, pattern, lent, others, reading, keeps_namespace=pattern.is_plain or any(named))
 
 
 def _end_if_problems(problems: Sequence[Problem]) -> None:

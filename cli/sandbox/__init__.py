@@ -6,5 +6,5 @@
 * `run.py` runs the whole; start there. On a terminal, it shows a live table (`screen.py`, `table.py`).
   Otherwise it prints lines (`story.py`), and can compare the machines' phases with those of a simulation.
 
-Other commands follow the clock of a sandbox, which they read with `server_time.py`.
+Other commands follow the clock of a sandbox, which they read with `cli/shared/connection.py`.
 """

@@ -17,6 +17,7 @@ from fivespot.core.library.simulation.as_json import as_json, story_as_json
 from fivespot.core.library.simulation.grouping import once_per_group
 from fivespot.core.library.simulation.machine_story import MachineStory
 from fivespot.core.library.simulation.results import ProviderStory, Run
+from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
@@ -24,12 +25,12 @@ from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.zones import zone
 
 
-def print_run(run: Run, output: str, display_tz: str | None) -> None:
+def print_run(run: Run, remarks: list[Remark], output: str, display_tz: str | None) -> None:
     """Print a simulation as `table`, `json` or `yaml`: each machine with its phase changes."""
     if output != "table":
         frame = as_json(attrs.evolve(run, machines=()))
         entries = _machine_texts(run, lambda story: entry_text(story_as_json(story), output))
-        echo_with_machines(frame, entries, output)
+        echo_with_machines(frame, remarks, entries, output)
         return
     zones = {(story.kind, story.namespace, story.name): story.timezone for story in run.providers}
 

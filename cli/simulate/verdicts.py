@@ -13,6 +13,7 @@ from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.library.explanation import DECIDED_BY_STORED_STATUS, Answer, Explanation
 from fivespot.core.library.statements import grouped
+from fivespot.core.public.remarks import Remark
 from fivespot.core.texts.tables import aligned_lines
 from fivespot.core.times.instant import format_instant
 from fivespot.core.times.local_time import format_local_time
@@ -24,7 +25,11 @@ _Facts = tuple[tuple[str, str], ...]
 
 
 def print_verdicts(
-    machines: tuple[Explanation, ...], providers: tuple[Answer, ...], output: str, display_tz: str | None
+    machines: tuple[Explanation, ...],
+    providers: tuple[Answer, ...],
+    remarks: list[Remark],
+    output: str,
+    display_tz: str | None,
 ) -> None:
     """Print `simulate --at` as `table`, `json` or `yaml`: the machines' targets, the providers' answers."""
     if output != "table":
@@ -34,7 +39,9 @@ def print_verdicts(
             "machines": [],  # `echo_with_machines` streams the entries into this list
             "providers": [_provider_as_json(each) for each in providers],
         }
-        echo_with_machines(value, (entry_text(_machine_as_json(each), output) for each in machines), output)
+        echo_with_machines(
+            value, remarks, (entry_text(_machine_as_json(each), output) for each in machines), output
+        )
         return
     lines: list[str] = []
     if machines:

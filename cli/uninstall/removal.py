@@ -6,13 +6,12 @@ import itertools
 from collections.abc import Callable, Collection, Sequence
 
 from fivespot.adapters.kube.client.conflicts import despite_conflicts
-from fivespot.adapters.kube.client.denials import reported_denials
 from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound, unless_gone
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, NODES, Object, Resource
 from fivespot.adapters.kube.control.machine.children import OWN_CLUSTER, ChildKey, child_key
 from fivespot.adapters.kube.runtime.deletion import disown
-from fivespot.cli.shared.fleets.child_gateway import child_gateway
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.uninstall.rules.deletions import Deletion
 from fivespot.cli.uninstall.rules.machine_deletion import (
     annotations_patch,
@@ -22,19 +21,20 @@ from fivespot.cli.uninstall.rules.machine_deletion import (
 )
 from fivespot.cli.uninstall.rules.node_cleanup import Cleanup, cleanup_of
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import InvalidSpec, denial_of
 from fivespot.core.names import POOL_CONFIG_MAP, SYSTEM_NAMESPACE
+from fivespot.core.public.remarks import Remark, warning
 
 _POOL_TIMEOUT = 10.0
 
 
 async def release(
-    gateway: Gateway, resource: Resource, deletion: Deletion, warn: Callable[[str], None]
+    gateway: Gateway, resource: Resource, deletion: Deletion, warn: Callable[[Remark], None]
 ) -> bool:
     """Delete a ScheduledMachine, and return whether the controller has to finish that deletion.
 
-    If it need not, also orphan the dependents that stay, and remove our finalizer. `warn` gets a sentence for
-    each dependent that the user has no permission to orphan.
+    If it need not, also orphan the dependents that stay, and remove our finalizer. `warn` gets a warning for
+    each dependent that the user has no permission to orphan, also if a later request fails.
     """
 
     async def drop_finalizer(body: Object) -> bool:
@@ -69,13 +69,13 @@ async def release(
     return False
 
 
-async def _orphan_dependents(gateway: Gateway, deletion: Deletion) -> list[str]:
+async def _orphan_dependents(gateway: Gateway, deletion: Deletion) -> list[Remark]:
     """Remove the owner reference to a ScheduledMachine from the objects that have to outlive it.
 
     Kubernetes' garbage collector would orphan them too, but it misses kinds that it has not discovered yet.
 
     Returns:
-        A sentence for each object that the user may not change.
+        A warning for each object that the user may not change.
     """
     problems = []
     meta = deletion.view.metadata
@@ -88,7 +88,8 @@ async def _orphan_dependents(gateway: Gateway, deletion: Deletion) -> list[str]:
         except KindNotServed:
             continue
         except Forbidden as error:
-            problems.append(f"the garbage collector has to orphan this {kind}: {error}")
+            text = f"the garbage collector has to orphan this {kind}: {error}"
+            problems.append(warning("NotOrphaned", "", text, denial=error.denial))
     return problems
 
 
@@ -139,11 +140,13 @@ async def clean_nodes(
         except NotFound:
             continue
         except ApiError as error:
-            results.append(Cleanup(node=node["metadata"]["name"], why_spared=str(error)))
+            results.append(
+                Cleanup(node=node["metadata"]["name"], why_spared=str(error), denial=denial_of(error))
+            )
     return [each for each in results if each is not None]
 
 
-async def delete_pools(gateway: Gateway, machines: Sequence[Object], *, allow_local: bool) -> list[str]:
+async def delete_pools(connection: Connection, machines: Sequence[Object]) -> list[str]:
     """Delete the pool in this cluster, and in those of the machines, in case no controller runs.
 
     Returns:
@@ -152,12 +155,9 @@ async def delete_pools(gateway: Gateway, machines: Sequence[Object], *, allow_lo
 
     async def delete_in(key: ChildKey) -> str:
         try:
-            async with asyncio.timeout(_POOL_TIMEOUT), contextlib.AsyncExitStack() as stack:
-                cluster = gateway
-                if key != OWN_CLUSTER:
-                    cluster = await child_gateway(gateway, key, allow_local=allow_local)
-                    await stack.enter_async_context(cluster)
-                await unless_gone(cluster.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, POOL_CONFIG_MAP))
+            async with asyncio.timeout(_POOL_TIMEOUT):
+                cluster = connection if key == OWN_CLUSTER else await connection.child(key)
+                await unless_gone(cluster.gateway.delete(CONFIG_MAPS, SYSTEM_NAMESPACE, POOL_CONFIG_MAP))
         except Exception as error:  # noqa: BLE001 - anything may be in a Secret
             where = f"the cluster of Secret {key.namespace}/{key.secret}" if key.secret else "this cluster"
             return (
@@ -170,6 +170,4 @@ async def delete_pools(gateway: Gateway, machines: Sequence[Object], *, allow_lo
     for machine in machines:
         with contextlib.suppress(InvalidSpec):
             keys.add(child_key(read_machine(machine)))
-    # Each sentence has its remedy, and no role of our user would change the refusal of a child cluster.
-    with reported_denials():
-        return sorted(filter(None, await asyncio.gather(*map(delete_in, keys))))
+    return sorted(filter(None, await asyncio.gather(*map(delete_in, keys))))

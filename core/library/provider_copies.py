@@ -7,11 +7,13 @@ Each output of `5spot init` has all the schedules of its machines, so files that
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+import attrs
+
 from fivespot.core.kubernetes.bodies import value_at
 from fivespot.core.library.fleet import DEFAULT_NAMESPACE, Document, Fleet, Problem
 from fivespot.core.library.statements import grouped
 from fivespot.core.names import PROVIDER_GROUP, group_of
-from fivespot.core.public.remarks import Remark, note
+from fivespot.core.public.remarks import ObjectKey, Remark, note
 
 SAME_EDIT: Final = "if several files are meant to share it, make the same edit in each copy, and rename none"
 
@@ -41,12 +43,15 @@ def problems_of_copies(providers: Iterable[Document]) -> tuple[Problem, ...]:
 def differing_copy_notes(fleet: Fleet) -> list[Remark]:
     """Return a note for each provider of which a later document was refused, because it differs."""
     # The first document has the same name and was accepted, so nothing else can be wrong with that name.
-    refused = {problem.object for problem in fleet.problems if problem.field == "metadata.name"}
+    refused = {problem.about for problem in fleet.problems if problem.field == "metadata.name"}
     return [
-        note("CopiesDiffer", provider.label, f"the copies of {provider.label} differ", SAME_EDIT)
+        attrs.evolve(
+            note("CopiesDiffer", provider.label, f"the copies of {provider.label} differ", SAME_EDIT),
+            about=ObjectKey(*provider.key),
+        )
         for provider in fleet.providers
-        if provider.label in refused
-        or (provider.namespace == DEFAULT_NAMESPACE and f"{provider.kind} {provider.name}" in refused)
+        if provider.key in refused
+        or (provider.namespace == DEFAULT_NAMESPACE and (provider.kind, "", provider.name) in refused)
     ]
 
 

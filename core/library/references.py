@@ -43,12 +43,12 @@ def references(fleet: Fleet) -> Iterator[Reference]:
 def missing_providers(fleet: Fleet, *, only_misspelt: bool = False) -> Iterator[Remark]:
     """Yield a warning for each reference to a provider that the files lack. A refused one is not lacking."""
     present = {provider.key for provider in fleet.providers}
-    refused = {problem.object for problem in fleet.problems}
+    refused = {problem.about for problem in fleet.problems}
     hint = functools.cache(provider_hints(present))
     for holder, field, key in references(fleet):
         kind, namespace, name = key
-        # `problem.object` omits the namespace if the refused document does not name a namespace.
-        if key in present or f"{kind} {namespace}/{name}" in refused or f"{kind} {name}" in refused:
+        # A refused document may name no namespace.
+        if key in present or key in refused or (kind, "", name) in refused:
             continue
         if hint(key) or not only_misspelt:
             text = (

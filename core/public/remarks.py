@@ -4,18 +4,32 @@ A rule returns remarks, and knows nothing of the output. Programs and tests sele
 stays the same in later releases, while its words may change.
 """
 
-import re
 from collections.abc import Iterable
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import attrs
 
-from fivespot.core.errors import short_repr_for_message
+from fivespot.core.errors import Denial, short_repr_for_message
 from fivespot.core.public.arguments import require_type
 from fivespot.core.public.values import TextEnum, short_repr
 
-_IN_NAMESPACE: Final = re.compile(r"(?s)[A-Z]\w* ([^/ ]+)/.*")
-"""The subject of an object whose namespace is known: `Kind namespace/name`."""
+
+class ObjectKey(NamedTuple):
+    """An object of the API. A part is empty if it is unknown, as in a broken document."""
+
+    kind: str
+    namespace: str = ""
+    name: str = ""
+
+    @property
+    def key(self) -> str:
+        """`namespace/name`, without the part that is unknown."""
+        return "/".join(filter(None, (self.namespace, self.name)))
+
+    @property
+    def label(self) -> str:
+        """Name for messages: `ScheduledMachine floor-2/desk-7`."""
+        return " ".join(filter(None, (self.kind, self.key)))
 
 
 class Level(TextEnum):
@@ -62,6 +76,8 @@ class Remark:
         field: path of the subject's field, such as `spec.windows[0].start`.
         value: the value of the field, None if it is missing.
         machines: `namespace/name` of each machine, if the remark is about several machines.
+        about: the object that `subject` names, for rules; None if it names no single object.
+        denial: the missing permission that has caused the remark, if one has.
     """
 
     level: Level
@@ -74,6 +90,8 @@ class Remark:
     field: str = ""
     value: Any = attrs.field(default=None, hash=False)
     machines: tuple[str, ...] = ()
+    about: ObjectKey | None = attrs.field(default=None, eq=False, repr=False)
+    denial: Denial | None = attrs.field(default=None, eq=False, repr=False)
 
     __repr__ = short_repr()
 
@@ -98,8 +116,7 @@ class Remark:
         It is true if the subject's own namespace is unknown, as for a broken document.
         """
         require_type("namespace", namespace, str | None, "a name or None")
-        found = _IN_NAMESPACE.fullmatch(self.subject)
-        return namespace is None or found is None or found[1] == namespace
+        return namespace is None or self.about is None or self.about.namespace in ("", namespace)
 
     def __str__(self) -> str:
         return self._line(self.level.value, self.subject)
@@ -120,11 +137,24 @@ class Maker:
     level: Level
 
     def __call__(
-        self, code: str, subject: str, text: str, remedy: str = "", machines: Iterable[str] = ()
+        self,
+        code: str,
+        subject: str,
+        text: str,
+        remedy: str = "",
+        machines: Iterable[str] = (),
+        *,
+        denial: Denial | None = None,
     ) -> Remark:
         """Return a remark of this level."""
         return Remark(
-            level=self.level, code=code, subject=subject, text=text, remedy=remedy, machines=tuple(machines)
+            level=self.level,
+            code=code,
+            subject=subject,
+            text=text,
+            remedy=remedy,
+            machines=tuple(machines),
+            denial=denial,
         )
 
     def on_field(self, code: str, field: str, value: Any, text: str, remedy: str = "") -> Remark:
@@ -146,6 +176,19 @@ def by_severity(remarks: Iterable[Remark]) -> list[Remark]:
 def messages_of(remarks: Iterable[Remark], level: Level) -> tuple[str, ...]:
     """Return the `message` of each remark of this level."""
     return tuple(remark.message for remark in remarks if remark.level is level)
+
+
+def attach_remarks(error: Exception, remarks: Iterable[Remark]) -> None:
+    """Let an error carry remarks that may explain it: for `attached_remarks`, and for a traceback."""
+    added = by_severity(remarks)
+    vars(error)["remarks"] = [*added, *attached_remarks(error)]
+    for remark in added:
+        error.add_note(str(remark))
+
+
+def attached_remarks(error: BaseException) -> Iterable[Remark]:
+    """Return the remarks of `attach_remarks`."""
+    return getattr(error, "remarks", ())
 
 
 def located(file: str, line: int, *parts: str) -> str:

@@ -14,7 +14,7 @@ import attrs
 import yaml
 
 from fivespot.cli.main import run as run_command
-from fivespot.cli.shared.printing.remarks import RemarkLog
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.public.remarks import Level, Remark
 from tests.support.fake_terminal import Terminal
 

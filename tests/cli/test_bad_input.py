@@ -128,7 +128,7 @@ REFUSED = [
         id="a date in two overrides",
         text=_schedule(windows=[], overrides=_OVERRIDES),
         at="2026-12-23/2026-12-25",
-        says=("spec.overrides[1].dates[0]", "2026-12-24 has an entry already", "at most one per date"),
+        says=("spec.overrides[1].dates[0]", "overrides[0].dates["),
     ),
     Case(
         id="a key twice",

@@ -5,8 +5,8 @@ import contextlib
 import pytest
 
 from fivespot.cli.init.rules.columns import program_entries
-from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import escaped_output
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.public.remarks import info, warning
 from tests.cli.init_runs import init, printed, says, warned
 from tests.cli.running import lines, written
@@ -70,5 +70,5 @@ def test_terminal_colours_only_the_mark(monkeypatch, no_color, mark):
     for name, value in {"COLUMNS": "80", "TERM": "xterm", "NO_COLOR": no_color}.items():
         monkeypatch.setenv(name, value)
     with contextlib.redirect_stderr(Terminal()) as screen, escaped_output():
-        echo_remarks([info("Advice", "", "advice"), warning("Control", "", "\x1b[2J")])
+        RemarkLog().echo([info("Advice", "", "advice"), warning("Control", "", "\x1b[2J")])
     assert screen.getvalue() == f"{mark}\\u001b[2J\nadvice\n"

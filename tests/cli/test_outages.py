@@ -3,6 +3,7 @@
 import asyncio
 import json
 import re
+from collections import Counter
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -145,6 +146,23 @@ def test_no_command_warns_on_a_healthy_cluster(way, tmp_path: Path) -> None:
             assert "--dry-run" in line or re.search(promise, done.out), f"{line}: {done}"
 
     during(None, tmp_path, check)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("outage", [OutageCause.NO_LEADER, None])
+def test_doctor_sends_no_request_twice(outage: OutageCause | None, way, tmp_path: Path) -> None:
+    def check(here: Site, _typed: Type) -> None:
+        servers = {here.management, here.child}
+        for server in servers:
+            server.audit.clear()
+        done = run("doctor", "--kubeconfig", tmp_path / "management", "--allow-local-child")
+        assert "MachinesValid" in done.codes(Level.INFO)
+        for server in servers:
+            counts = Counter((each.user, each.asked, each.body_hash) for each in server.audit)
+            assert counts
+            assert [request for request, count in counts.items() if count > 1] == []
+
+    during(outage, tmp_path, check)
 
 
 @pytest.mark.quick(0)

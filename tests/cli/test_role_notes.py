@@ -8,8 +8,8 @@ import pytest
 
 from fivespot.adapters.files.installation import shipped_objects
 from fivespot.cli.main import cli
-from fivespot.cli.shared.installation.rules.roles import ROLE_OF_COMMAND, command_of, role_notes
-from fivespot.core.kubernetes.rbac import Denial
+from fivespot.cli.shared.installation.rules.roles import ROLE_OF_COMMAND, allows, command_of, role_notes
+from fivespot.core.errors import Denial
 from tests.docs.roles_table import LEAST_ROLE
 
 
@@ -50,7 +50,7 @@ def test_each_role_includes_the_one_before() -> None:
             for parts in itertools.product(
                 rule["verbs"], rule["apiGroups"], rule["resources"], [None], names
             ):
-                assert Denial(*parts).is_allowed_by(greater)
+                assert allows(greater, Denial(*parts))
 
 
 @pytest.mark.parametrize("aborted", [True, False])

@@ -37,7 +37,9 @@ def keeping(here: Lab) -> Deletion:
 async def uninstall(here: Lab, deletion: Deletion | None = None) -> None:
     async with gateway_to(here.management) as gateway:
         resource = await gateway.resolve(SCHEDULED_MACHINE.group, SCHEDULED_MACHINE.name)
-        await release(gateway, resource, deletion or keeping(here), warn=pytest.fail)
+        await release(
+            gateway, resource, deletion or keeping(here), warn=lambda remark: pytest.fail(remark.message)
+        )
 
 
 async def assert_host_stays(here: Lab) -> None:

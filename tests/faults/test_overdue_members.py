@@ -13,9 +13,10 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
+from fivespot.cli.shared.health.rules.attention import holdups
 from fivespot.core import Fleet
 from fivespot.core.times.instant import format_instant
+from tests.cli.findings import needs_attention
 from tests.support import builders
 from tests.support.site.lab import Lab, story_of_a_lab
 from tests.support.site.providers import create_provider, running_providers

@@ -118,6 +118,13 @@ def test_text_output_ends_with_a_summary(world: World, admin: Path) -> None:
     assert lines[-1].endswith("checks, nothing to do")
 
 
+def test_doctor_sends_no_read_twice(world: World) -> None:
+    doctor(world.plane.kubeconfig("test:reader", ADMINS), "--allow-local-child")
+    events = (each for each in world.plane.audit_events() if each["user"].get("username") == "test:reader")
+    reads = [each["requestURI"] for each in events if each["verb"] in ("get", "list")]
+    assert sorted(reads) == sorted(set(reads)) != []
+
+
 def test_doctor_writes_nothing(world: World, admin: Path) -> None:
     examined(admin)
     assert [
@@ -281,20 +288,20 @@ def test_every_problem_of_a_fleet_has_a_fix(world: World, admin: Path) -> None:
     )
     product.grant_kubeconfigs(world.plane)
     wait_until(
-        lambda: f"{BROKEN}/m-provider" in troubles(examined(admin)[1]).get("ProviderNotFound", ""),
+        lambda: f"ManualSpotSchedule {BROKEN}/nobody" in troubles(examined(admin)[1]),
         seconds=60,
-        what="the condition of a machine is reported",
+        what="the missing schedule is reported",
     )
     status, findings = examined(admin)
     # The warnings about optional rights have the subject of the required ones.
     required = [one for one in findings if one["level"] == "failed" or "may not" not in one["message"]]
     found = troubles([finding for finding in required if finding["section"] != "machines"])
     assert status == 1
+    assert [each["machines"] for each in findings if each["code"] == "Paused"] == [[f"{BROKEN}/m-runs"]]
     expected = {
         f"Cluster {BROKEN}/nowhere": "does not exist, but 1 machine refers to it",
         f"dry run of {BROKEN}/m-kind": "UnheardOfMachine",
         f"dry run of {BROKEN}/m-version": "v1alpha9",
-        f"Cluster {BROKEN}/runs": "is paused",
         "UnheardOfMachine of infrastructure.cluster.x-k8s.io": "the cluster serves no kind UnheardOfMachine",
         "RemoteMachine of infrastructure.cluster.x-k8s.io": (
             "1 machine asks for v1alpha9, which is not served"

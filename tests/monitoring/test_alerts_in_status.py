@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 from pathlib import Path
 
+import attrs
 import pytest
 import yaml
 
@@ -16,10 +17,12 @@ from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.cli.shared.fleets.in_cluster import read_fleet
-from fivespot.cli.shared.health.obstacles import read_obstacles_and_owners
+from fivespot.cli.doctor.examination import status_findings
+from fivespot.cli.doctor.site import read_site
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.cli.status.summary import as_text
+from fivespot.core.api.allowed import DEFAULT_GROUPS
 from fivespot.core.library.selection import Selection
 from fivespot.core.names import (
     CALENDAR_DAYS,
@@ -140,12 +143,10 @@ def test_each_alert_that_needs_a_person_has_a_pair() -> None:
 
 
 async def status_of(here: Lab) -> str:
-    async with gateway_to(here.management) as gateway:
-        fleet = await read_fleet(gateway, Selection(all_namespaces=True))
-        obstacles = await read_obstacles_and_owners(
-            gateway, fleet.machines, SYSTEM_NAMESPACE, None, allow_local=True
-        )
-    overview = of_cluster(fleet, here.clock.now(), obstacles)
+    async with gateway_to(here.management) as gateway, Connection(gateway, allow_local=True) as connection:
+        site = await read_site(connection, Selection(all_namespaces=True), DEFAULT_GROUPS, for_doctor=False)
+        site = attrs.evolve(site, now=here.clock.now())
+        overview = of_cluster(site.fleet, site.now, await status_findings(site))
     return "\n".join(map(str, as_text(overview, None, "all namespaces", 2000)))
 
 

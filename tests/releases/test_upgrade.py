@@ -253,7 +253,7 @@ def test_every_state_can_be_undone_after_an_upgrade(release: str) -> None:
                 refer_to(here, name, "closed")
             refer_to(here, "draining", "open")
             found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
-            await replace_override(here.gateway, found.machines[0].view, None)
+            await replace_override(here.gateway, found.machines[0].view, None, here.clock.now())
             await here.rest()
             here.others.joins = True
             held = here.machine("held")

@@ -6,18 +6,15 @@ changed. Without a Status, a proxy or a filter in front of the API has answered,
 The message is for people. It names the request, the object, the server's response and the remedy.
 """
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Mapping
 from typing import Any, ClassVar, TypeVar
 
 import attrs
 
-from fivespot.core.errors import FivespotError, Outdated, RequestFailed
-from fivespot.core.kubernetes.rbac import Denial
+from fivespot.core.errors import Denial, FivespotError, Outdated, RequestFailed
 from fivespot.core.texts.phrases import escape_controls
 
 T = TypeVar("T")
-denial_listeners: list[Callable[[Denial], None]] = []
-"""`denials.py` adds itself here. This module must not import it: the static agent has no `contextvars`."""
 
 DISRUPTION_BUDGET_CAUSE: str = "DisruptionBudget"
 """The cause of a refused eviction: a PodDisruptionBudget, not the server's load."""
@@ -98,7 +95,9 @@ class ApiError(RequestFailed):
         """Return the remedy, as a sentence without a full stop; empty if there is none."""
         return self.remedy
 
-    def __str__(self) -> str:
+    @property
+    def fact(self) -> str:
+        """The request and the server's response, without the advice."""
         explanation = self.message.strip() or self.reason or "no explanation"
         if len(explanation) > _MAX_MESSAGE_LENGTH:
             explanation = f"{explanation[:_MAX_MESSAGE_LENGTH]}..."
@@ -106,9 +105,11 @@ class ApiError(RequestFailed):
         if self.status:
             code_and_reason = f"{self.status} {self.reason}".rstrip()
             text += f" ({code_and_reason})"
-        if advice := self.specific_advice or self.advice():
-            text += f"; {advice}"
         return text
+
+    def __str__(self) -> str:
+        advice = self.specific_advice or self.advice()
+        return f"{self.fact}; {advice}" if advice else self.fact
 
 
 class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the names below
@@ -150,21 +151,24 @@ class Forbidden(ApiError):  # noqa: N818
         """Whether the message has the form of RBAC's. Any other 403 comes from an admission plugin."""
         return f'cannot {self.request.verb} resource "' in self.message
 
-    def advice(self) -> str:
-        """Return the RBAC rule to grant, or else say that an admission plugin has refused the request.
-
-        The missing rule also goes to `denials.reported_denials`.
-        """
+    @property
+    def denial(self) -> Denial | None:
+        """The permission that the account lacks; None if admission has refused the request."""
         if not self.lacks_permission:
-            return "admission refuses it; the message says why"
+            return None
         # The request has `plural.group/subresource`. A rule has `plural/subresource`, and the group apart.
         plural, _, rest = self.request.resource.partition(".")
         group, slash, subresource = rest.partition("/")
         plural = f"{plural}/{subresource}" if slash else plural
-        for listener in denial_listeners:
-            listener(Denial(self.request.verb, group, plural, self.request.namespace, self.request.name))
-        where = f"in namespace {self.request.namespace}" if self.request.namespace else "in a ClusterRole"
-        return f'grant verb "{self.request.verb}" on resource "{plural}" in API group "{group}" {where}'
+        return Denial(self.request.verb, group, plural, self.request.namespace, self.request.name)
+
+    def advice(self) -> str:
+        """Return the RBAC rule to grant, or else say that an admission plugin has refused the request."""
+        if (denial := self.denial) is None:
+            return "admission refuses it; the message says why"
+        where = f"in namespace {denial.namespace}" if denial.namespace else "in a ClusterRole"
+        rule = f'verb "{denial.verb}" on resource "{denial.resource}" in API group "{denial.group}"'
+        return f"grant {rule} {where}"
 
 
 class Unauthorized(ApiError):  # noqa: N818

@@ -17,11 +17,11 @@ from fivespot.core.api.codec import decode_or, encode
 from fivespot.core.api.kinds import SCHEDULED_MACHINE, kind_of
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.lending import is_switched_off
-from fivespot.core.library.fleet import Document, Fleet, Machine, Problem, Provider, object_label
+from fivespot.core.library.fleet import Document, Fleet, Machine, Problem, Provider, object_key, object_label
 from fivespot.core.library.pauses import Pauses
 from fivespot.core.library.provider_copies import is_provider, problems_of_copies
 from fivespot.core.names import CAPI_GROUP, MACHINE_KIND
-from fivespot.core.public.remarks import Remark, note
+from fivespot.core.public.remarks import ObjectKey, Remark, note
 from fivespot.core.texts.phrases import join_first_names
 
 _SWITCHES: Final = ("enabled", "killSwitch")
@@ -110,8 +110,8 @@ def applied(
 
 def machine_keys(documents: Iterable[Document]) -> frozenset[str]:
     """Return `namespace/name` of the machines among the documents. Each must have a namespace."""
-    labels = (object_label(each.body).partition(" ") for each in documents)
-    return frozenset(key for kind, _, key in labels if kind == MACHINE_KIND)
+    objects = (object_key(each.body) for each in documents)
+    return frozenset(each.key for each in objects if each.kind == MACHINE_KIND)
 
 
 def left_out_notes(stored: Iterable[Machine], written: Collection[str]) -> Iterator[Remark]:
@@ -179,7 +179,7 @@ def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
         if old_is_stored or has_spec_node:
             before = {**_manifest_of(old), "status": encode(old.view.status)}
             for error in problems_of_update(SCHEDULED_MACHINE, _manifest_of(machine), before):
-                yield machine.origin.problem(_label(machine), error)
+                yield machine.origin.problem(ObjectKey(MACHINE_KIND, machine.namespace, machine.name), error)
 
 
 def _label(machine: Machine) -> str:

@@ -51,14 +51,14 @@ def is_k3s_balancer(daemon_set: Object) -> bool:
     return K3S_BALANCER_LABEL in labels_of(daemon_set)
 
 
-def k3s_balancer_warning(subject: str, names: Collection[str]) -> Remark:
+def k3s_balancer_warning(names: Collection[str]) -> Remark:
     """Warn that these DaemonSets of ServiceLB can have a pod on a lent Node."""
     text = f"ServiceLB can take its Services' ports on a lent host, also by day: {join_first_names(names)}"
     fix = (
         "label each Node that should receive their traffic, and no lent one: "
         f"kubectl label node NAME {K3S_BALANCER_NODE_LABEL}=true"
     )
-    return warning("ServiceLBOnLentNode", subject, text, fix)
+    return warning("ServiceLBOnLentNode", "DaemonSets", text, fix)
 
 
 def serves_pods(daemon_set: Object) -> bool:

@@ -3,15 +3,15 @@
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
-from fivespot.core.api import reasons
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView
 from fivespot.core.names import CAPI_GROUP
 from fivespot.core.public.remarks import Remark, failure, info, warning
 from fivespot.core.texts.phrases import count_with_noun
 
+SUBJECT: Final = "Cluster API"
 _MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
 """Cluster API sets the phase of a new Machine within seconds."""
 
@@ -19,12 +19,12 @@ _MAX_WAIT_FOR_CAPI_PHASE: Final = timedelta(minutes=2)
 def check_clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
 ) -> list[Remark]:
-    """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
+    """Check that each Cluster which a machine names exists, and is not being deleted.
 
     `found` has the Clusters by namespace and name. Return the problems. If there is no problem, return one
-    info, unless no machine names a Cluster.
+    info, unless no machine names a Cluster. A pause is reported for the machines.
     """
-    # A machine without the name of a Cluster is skipped. If it needs a Cluster, the check `specs` reports it.
+    # A machine without the name of a Cluster is skipped. If it needs a Cluster, its spec is invalid.
     machine_counts = Counter(
         (machine.metadata.namespace, machine.intent.cluster_name)
         for machine in machines
@@ -51,23 +51,27 @@ def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None)
     if cluster is not None and cluster.deleting:
         text = f"is being deleted, together with {count_with_noun(count, 'machine')}"
         return warning("ClusterDeleting", subject, text, "none, if this is intended")
-    if cluster is not None and cluster.paused:
-        text = f"is paused, which also pauses {count_with_noun(count, 'machine')}"
-        return warning(reasons.PAUSED, subject, text, "set spec.paused to false to continue")
     return None
 
 
-def cluster_api_missing(why: str, *, needed: bool) -> Remark:
-    """Return the result that Cluster API is not installed: a failure if it is `needed`, else a warning.
+class ClusterApi(NamedTuple):
+    """The API version of Cluster API's Machine; or, if that is empty, why the kind is not served."""
 
-    Before the first machine exists, it may not be needed.
-    """
+    api_version: str
+    why_missing: str = ""
+    is_needed: bool = True
+    """False if no machine uses it, and the controller may lend plain Nodes."""
+
+
+def check_installed(found: ClusterApi) -> list[Remark]:
+    """Check that Cluster API is installed. Before the first machine exists, it may not be needed."""
+    if found.api_version:
+        return [info("KindServed", "Machine", f"{found.api_version} is served")]
     fix = "install Cluster API: clusterctl init"
-    if needed:
-        return failure("ClusterAPIMissing", "Cluster API", why, fix)
-    return warning(
-        "ClusterAPIMissing", "Cluster API", why, f"none, if every machine will have spec.node; else {fix}"
-    )
+    if found.is_needed:
+        return [failure("ClusterAPIMissing", SUBJECT, found.why_missing, fix)]
+    fix = f"none, if every machine will have spec.node; else {fix}"
+    return [warning("ClusterAPIMissing", SUBJECT, found.why_missing, fix)]
 
 
 def check_cluster_api_runs(machines: Sequence[CapiMachineView], now: datetime) -> Remark:

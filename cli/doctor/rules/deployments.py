@@ -6,6 +6,7 @@ from typing import Any, Final
 import attrs
 
 from fivespot.cli.doctor.rules.scheduling import Object, blocking_taints, selects, tolerates
+from fivespot.cli.shared.health.rules.leaders import Lease, leader
 from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.public.remarks import Remark, failure, info, warning
@@ -64,12 +65,13 @@ def our_deployments(found: Sequence[Deployment]) -> list[Deployment]:
     return [each for each in found if each.app in APPS]
 
 
-def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Remark]:
+def replicas(found: Sequence[Deployment], namespace: str, leases: Sequence[Lease] | None) -> Iterator[Remark]:
     """Check that the Deployments of the controller and the providers exist and have available replicas.
 
-    `has_leader` says that a controller holds the leader's Lease. A missing Deployment is then no failure,
-    because 5-Spot may run outside the cluster.
+    `leases` are those of the controller; None if they are unknown. If that of `namespace` has a leader, a
+    missing Deployment is no failure, because 5-Spot may run outside the cluster.
     """
+    has_leader = any(each.has_leader for each in leases or () if each.namespace == namespace)
     if not our_deployments(found):
         if not has_leader:
             text = f"none is seen to lead, and none is installed in namespace {namespace}"
@@ -87,6 +89,31 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
             fix = f"none, if it runs outside the cluster; else {install}"
             report = warning if has_leader else failure
             yield report("DeploymentNotFound", f"Deployment {namespace}/{app}", "does not exist", fix)
+
+
+def own_leader(
+    leases: Sequence[Lease], namespace: str, name: str, found: Sequence[Deployment] | None
+) -> list[Remark]:
+    """Return the results of `leader` that `replicas` and `other_installations` do not have.
+
+    `found` is None if the Deployments are unknown.
+    """
+    if any(each.has_leader for each in leases):
+        return [
+            each.checked("controller") for each in leases if each.has_leader and each.namespace == namespace
+        ]
+    results = leader(leases, f"{namespace}/{name}")
+    is_not_found = found is not None and not our_deployments(found)
+    # A Lease that is not renewed adds which controller has stopped, and when.
+    return [each for each in results if not is_not_found or each.code == "LeaseNotRenewed"]
+
+
+def other_installations(leases: Sequence[Lease], namespace: str) -> Iterator[Remark]:
+    """Yield a failure for each leader in another namespace: each installation has its own."""
+    for lease in leases:
+        if lease.has_leader and lease.namespace != namespace:
+            text = f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice"
+            yield failure("InstalledTwice", lease.subject, text, "uninstall one of the two")
 
 
 def check_placement(

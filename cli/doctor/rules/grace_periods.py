@@ -27,9 +27,7 @@ _FIX_RUNNING: Final = (
 _FIX_TERMINATING: Final = f"if the owner needs the host, {reasons.how_to_end_grace_period()}"
 
 
-def long_grace_warnings(
-    pods: Iterable[Object], machines: Iterable[MachineView], subject: str
-) -> list[Remark]:
+def long_grace_warnings(pods: Iterable[Object], machines: Iterable[MachineView]) -> list[Remark]:
     """Warn of each pod whose grace period is longer than the drain of its Node, the longest first.
 
     `machines` are those of the pods' cluster.
@@ -56,7 +54,7 @@ def long_grace_warnings(
                     grace,
                     warning(
                         "LongGracePeriod",
-                        subject,
+                        SUBJECT,
                         message,
                         _FIX_TERMINATING if pod.deleting else _FIX_RUNNING,
                     ),

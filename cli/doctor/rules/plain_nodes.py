@@ -13,7 +13,6 @@ from fivespot.cli.doctor.rules.add_ons import (
 )
 from fivespot.cli.doctor.rules.deployments import APPS
 from fivespot.cli.doctor.rules.scheduling import Barrier, Object, blocking_taints, selects, tolerates
-from fivespot.cli.shared.health.rules import unreported_agents
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import ScheduledMachineSpec, TaintEffect
 from fivespot.core.api.machine_status import reason_of
@@ -36,6 +35,8 @@ from fivespot.core.names import (
 from fivespot.core.public.remarks import Remark, info, warning
 from fivespot.core.texts.phrases import count_with_noun, join_first_names
 
+DAEMON_SETS: Final = "DaemonSets"
+OPTED_IN: Final = "opted-in Nodes"
 TEMPORARY_TAINTS: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
 """The keys of our taints that come and go. The others stay all day."""
 _MAX_NAMES: Final = 10
@@ -50,7 +51,7 @@ class LentNode(NamedTuple):
 
 
 def check_daemon_sets(
-    found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
+    found: Iterable[Object], nodes: Sequence[Object], machines: Iterable[MachineView] = ()
 ) -> list[Remark]:
     """Warn of DaemonSets that our taints keep off lent Nodes, that reboot hosts, or whose rollout can stall.
 
@@ -70,7 +71,7 @@ def check_daemon_sets(
         if add_on := rebooter(daemon_set):
             # An add-on that reboots hosts belongs on no lent Node, so it is fine if our taints keep it off.
             if reached_nodes:
-                findings.append(_reboot_warning(subject, name, add_on, reached_nodes))
+                findings.append(_reboot_warning(name, add_on, reached_nodes))
             continue
         if is_k3s_balancer(daemon_set):
             if reached_nodes:
@@ -83,16 +84,16 @@ def check_daemon_sets(
         if reached_nodes:
             on_lent_nodes.append(daemon_set)
     for (keys, is_needed), names in kept_off.items():
-        findings.append(_kept_off_warning(subject, keys, names, is_needed=is_needed))
+        findings.append(_kept_off_warning(keys, names, is_needed=is_needed))
     if balancers:
-        findings.append(k3s_balancer_warning(subject, balancers))
-    findings += _rollout_warnings(subject, on_lent_nodes)
+        findings.append(k3s_balancer_warning(balancers))
+    findings += _rollout_warnings(on_lent_nodes)
     if findings or not nodes:
         return findings
     text = (
         f"{len(on_lent_nodes)} on {count_with_noun(len(nodes), 'Node')} of spec.node, and none needs a change"
     )
-    return [info("DaemonSetsFit", subject, text)]
+    return [info("DaemonSetsFit", DAEMON_SETS, text)]
 
 
 def _untolerated_by_node(daemon_set: Object, lent_nodes: Iterable[LentNode]) -> dict[str, set[str]]:
@@ -117,7 +118,7 @@ def _nodes_that_can_have_pod(daemon_set: Object, untolerated_by_node: Mapping[st
     ]
 
 
-def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[Remark]:
+def _rollout_warnings(on_lent_nodes: Iterable[Object]) -> list[Remark]:
     # Our agent is exempt: it runs only on lent Nodes, so its stalled rollout affects no other Node.
     names = [name_of(each) for each in on_lent_nodes if _rolls_one_by_one(each) and not is_agent(each)]
     if not names:
@@ -127,7 +128,7 @@ def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[Rem
         f"{join_first_names(names, _MAX_NAMES)}"
     )
     fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
-    return [warning("RolloutCanStall", subject, text, fix)]
+    return [warning("RolloutCanStall", DAEMON_SETS, text, fix)]
 
 
 def is_agent(daemon_set: Object) -> bool:
@@ -136,15 +137,15 @@ def is_agent(daemon_set: Object) -> bool:
 
 
 def check_own_pod_placement(
-    pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True
+    pods: Iterable[Object], nodes: Iterable[Object], unschedulable: Sequence[Remark] = ()
 ) -> list[Remark]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
     The node affinity of these pods avoids such Nodes, but does not move a running pod. So the fix is to
-    delete the pod. `movable` says that the pod's replacement could run on another Node. If it could not, the
-    deletion would stop 5-Spot.
+    delete the pod. But if a Deployment is `unschedulable`, as `check_placement` says, the deletion would
+    stop 5-Spot.
     """
-    step_before = "" if movable else "first let another Node take it; then: "
+    step_before = "first let another Node take it; then: " if unschedulable else ""
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
     return [
         warning(
@@ -158,9 +159,7 @@ def check_own_pod_placement(
     ]
 
 
-def check_nodes_without_machine(
-    nodes: Iterable[NodeView], named: Collection[str], subject: str
-) -> list[Remark]:
+def check_nodes_without_machine(nodes: Iterable[NodeView], named: Collection[str]) -> list[Remark]:
     """Warn of the Nodes that are opted in and open, unless they are `named` by a machine."""
     left_open = sorted(
         node.name
@@ -179,32 +178,18 @@ def check_nodes_without_machine(
     fix = (
         f"create their machines, remove the label {CONSENT_LABEL}, or close them: {close_command(left_open)}"
     )
-    return [warning("OpenNodeWithoutMachine", subject, text, fix)]
+    return [warning("OpenNodeWithoutMachine", OPTED_IN, text, fix)]
 
 
-def check_unconfirmed_agents(machines: Iterable[MachineView]) -> list[Remark]:
-    """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
-
-    A closed Node gets a note, because its agent need not report. An open Node whose agent has yet to confirm
-    the spec gets a warning.
-    """
+def check_closed_agents(machines: Iterable[MachineView]) -> list[Remark]:
+    """Say on which closed Nodes the node agent is not confirmed. It need not report there."""
     with_agent = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
-    results = []
-    if closed := _unconfirmed_closed_nodes(with_agent):
-        uses_away_for = any(each.intent.away_for for each in with_agent)
-        or_when_asked = ", or while a loan waits for the owner to leave" if uses_away_for else ""
-        text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
-        results.append(info("CheckSkipped", "node agent", f"{text}; on the host, run: 5spot-agent check"))
-    if lent := list(filter(unreported_agents.awaits_agent, with_agent)):
-        results.append(
-            warning(
-                "AgentUnconfirmed",
-                "node agent",
-                unreported_agents.unconfirmed_text(lent),
-                unreported_agents.FIX,
-            )
-        )
-    return results
+    if not (closed := _unconfirmed_closed_nodes(with_agent)):
+        return []
+    uses_away_for = any(each.intent.away_for for each in with_agent)
+    or_when_asked = ", or while a loan waits for the owner to leave" if uses_away_for else ""
+    text = f"not checked on {join_first_names(closed)}: it reports only while lent{or_when_asked}"
+    return [info("CheckSkipped", "node agent", f"{text}; on the host, run: 5spot-agent check")]
 
 
 def _unconfirmed_closed_nodes(machines: Iterable[MachineView]) -> list[str]:
@@ -237,15 +222,15 @@ def with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> LentNo
     return LentNode(node, ours, present - ours)
 
 
-def _reboot_warning(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> Remark:
+def _reboot_warning(name: str, add_on: Rebooter, nodes: Sequence[str]) -> Remark:
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
         f"it can run on {join_first_names(nodes, _MAX_NAMES)}"
     )
-    return warning("DaemonSetRebootsHost", subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
+    return warning("DaemonSetRebootsHost", DAEMON_SETS, text, add_on.remedy.format(nodes=" ".join(nodes)))
 
 
-def _kept_off_warning(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> Remark:
+def _kept_off_warning(keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> Remark:
     if lasting := keys - TEMPORARY_TAINTS:
         effect = (
             f"select a lent Node, but get no new pod there, because of the taint {join_first_names(lasting)}"
@@ -262,7 +247,9 @@ def _kept_off_warning(subject: str, keys: frozenset[str], names: Sequence[str], 
             "keep them off these Nodes with a node affinity. Only if the pods of a host need one, "
             f"and it never reboots a host, {add}"
         )
-    return warning("DaemonSetKeptOff", subject, f"these {effect}: {join_first_names(names, _MAX_NAMES)}", fix)
+    return warning(
+        "DaemonSetKeptOff", DAEMON_SETS, f"these {effect}: {join_first_names(names, _MAX_NAMES)}", fix
+    )
 
 
 def _pod_spec(daemon_set: Object) -> Object:

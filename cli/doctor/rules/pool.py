@@ -1,9 +1,10 @@
 """Why a cluster has no pool for its borrowers. Lending needs no pool, so each result is a warning."""
 
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.cli.doctor.rules.access import Access, check_access
 from fivespot.cli.doctor.rules.permissions import RIGHTS_TO_CONFIGURE_AGENTS
 from fivespot.core.names import SYSTEM_NAMESPACE
 from fivespot.core.public.remarks import Remark, warning
@@ -15,21 +16,22 @@ POOL_RIGHTS: Final = tuple(
 )
 
 
-def namespace_missing(subject: str) -> Remark:
-    """Return the warning for a cluster that has no place for the pool."""
-    return warning(
-        "PoolNamespaceMissing",
-        subject,
-        f"borrowers see no pool: the namespace {SYSTEM_NAMESPACE} does not exist",
-        "with that cluster's kubeconfig, run: 5spot manifests --borrower-role | kubectl apply -f -",
-    )
+class PoolTrial(NamedTuple):
+    """Whether the controller may write the pool, and the result of a dry run of that write."""
+
+    access: Access
+    has_namespace: bool = True
+    refusal: str = ""
+    """The message of a quota or an admission policy."""
 
 
-def write_refused(subject: str, why: str) -> Remark:
-    """Return the warning for a quota or an admission policy that refuses the pool."""
-    return warning(
-        "PoolRefused",
-        subject,
-        f"{_LOSS}: {why}",
-        "allow that ConfigMap; the controller tries again within five minutes",
-    )
+def check_pool(trial: PoolTrial) -> list[Remark]:
+    """Return why the cluster has no pool; nothing if the controller can write it."""
+    if trial.access.denied:
+        return check_access(trial.access, SUBJECT)
+    if not trial.has_namespace:
+        text = f"borrowers see no pool: the namespace {SYSTEM_NAMESPACE} does not exist"
+        fix = "with that cluster's kubeconfig, run: 5spot manifests --borrower-role | kubectl apply -f -"
+        return [warning("PoolNamespaceMissing", SUBJECT, text, fix)]
+    fix = "allow that ConfigMap; the controller tries again within five minutes"
+    return [warning("PoolRefused", SUBJECT, f"{_LOSS}: {trial.refusal}", fix)] if trial.refusal else []

@@ -70,7 +70,7 @@ def find_spreads(pods: Iterable[Object]) -> list[Spread]:
 
 
 def spread_warnings(
-    spreads: Iterable[Spread], nodes: Iterable[Object], machines: Iterable[MachineView], subject: str
+    spreads: Iterable[Spread], nodes: Iterable[Object], machines: Iterable[MachineView]
 ) -> list[Remark]:
     """Warn of each constraint that has more pods than places, because of our taints.
 
@@ -78,12 +78,12 @@ def spread_warnings(
     """
     by_node = {each.host_node_name: each for each in machines}
     tainted = [_with_our_taints(node, by_node.get(name_of(node))) for node in nodes]
-    found = (result for spread in spreads for result in _warnings(spread, tainted, subject))
+    found = (result for spread in spreads for result in _warnings(spread, tainted))
     # The two ReplicaSets of a rollout can give the same warning.
     return list(shortened(dict.fromkeys(found)))
 
 
-def _warnings(spread: Spread, nodes: Sequence[_Node], subject: str) -> Iterator[Remark]:
+def _warnings(spread: Spread, nodes: Sequence[_Node]) -> Iterator[Remark]:
     spec = spread.spec
     keys = {each["topologyKey"] for each in spec[_CONSTRAINTS]}
     # The scheduler neither counts nor uses a Node that lacks the key of any one constraint.
@@ -111,7 +111,7 @@ def _warnings(spread: Spread, nodes: Sequence[_Node], subject: str) -> Iterator[
                 f"{join_first_names(empty)}; beyond that, new pods stay Pending"
             )
             fix = f"in its {_CONSTRAINTS}, set {changes}, or whenUnsatisfiable: ScheduleAnyway"
-            yield warning("SpreadLeavesPodsPending", subject, text, fix)
+            yield warning("SpreadLeavesPodsPending", SUBJECT, text, fix)
 
 
 def _changes(constraint: Object, domains: int) -> str:

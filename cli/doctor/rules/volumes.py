@@ -13,6 +13,7 @@ from fivespot.core.texts.phrases import join_first_names
 
 _UNUSED: Final = ("Released", "Failed")
 """The claim of such a volume is gone, and no other can bind it."""
+SUBJECT: Final = "volumes"
 _FIX: Final = (
     "none, if its pods may wait; else move the data to a volume that other Nodes can mount, "
     "and keep services off lent Nodes with spec.nodeTaints"
@@ -56,7 +57,14 @@ def tied_volumes(
     return tied
 
 
-def tied_volume_warnings(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[Remark]:
+def check_volumes(
+    volumes: Iterable[Object], nodes: Sequence[Object], claims: Iterable[Object] | None, lent: Collection[str]
+) -> list[Remark]:
+    """Warn of each volume that is tied to `lent` Nodes. Without `claims`, also of an ephemeral one."""
+    return tied_volume_warnings(tied_volumes(volumes, nodes, lent), claims or ())
+
+
+def tied_volume_warnings(tied: Iterable[TiedVolume], claims: Iterable[Object]) -> list[Remark]:
     """Warn of each volume that only lent Nodes can mount: its pods run nowhere while these are closed.
 
     `claims` are PersistentVolumeClaims. A volume whose claim ends with its pod, as that of an ephemeral
@@ -69,7 +77,7 @@ def tied_volume_warnings(tied: Iterable[TiedVolume], claims: Iterable[Object], s
     }
     # Volumes with a claim come first, because `shortened` cuts off the end of a long list.
     lasting = sorted((each for each in tied if each.claim not in ephemeral), key=lambda each: not each.claim)
-    return list(shortened(warning("VolumeTiedToLentNode", subject, _message(each), _FIX) for each in lasting))
+    return list(shortened(warning("VolumeTiedToLentNode", SUBJECT, _message(each), _FIX) for each in lasting))
 
 
 def _message(volume: TiedVolume) -> str:

@@ -146,5 +146,5 @@ def _lint_warnings(
         for number, each in enumerate(followed)
     ]
     fleet = Fleet(providers=tuple(providers), machines=Fleet.from_documents(followers, strict=False).machines)
-    labels = {provider.label for provider in providers}
-    return [it for it in lint(fleet, at=now) if it.subject in labels and it.level is not Level.NOTE]
+    keys = {provider.key for provider in providers}
+    return [it for it in lint(fleet, at=now) if it.about in keys and it.level is not Level.NOTE]

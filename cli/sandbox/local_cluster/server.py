@@ -12,7 +12,7 @@ from fivespot.cli.sandbox.apiserver.operations import Content
 from fivespot.cli.sandbox.apiserver.requests import RequestInfo
 from fivespot.cli.sandbox.apiserver.server import ApiServer
 from fivespot.cli.sandbox.apiserver.version import VERSION
-from fivespot.cli.shared.fleets.server_time import TIME_FIELD
+from fivespot.cli.shared.connection import SANDBOX_TIME_FIELD
 from fivespot.core.names import NODE_AGENT
 from fivespot.core.times.instant import format_instant
 
@@ -45,7 +45,7 @@ class SandboxServer(ApiServer):
         if user and what.resource == "nodes" and request.headers.get("User-Agent") == NODE_AGENT:
             self.real_agents.add(what.name)
         if user and what.resource.strip("/") == "version":
-            return status_response(200, {**VERSION, TIME_FIELD: format_instant(self.world.time())})
+            return status_response(200, {**VERSION, SANDBOX_TIME_FIELD: format_instant(self.world.time())})
         if user and what.verb == "create" and what.resource in _REVIEWS:
             kind, status = _REVIEWS[what.resource]
             return status_response(

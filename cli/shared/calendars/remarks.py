@@ -1,6 +1,6 @@
 """The warnings and notes about the events of iCalendar files that are left out, cut or changed."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from datetime import datetime
 from itertools import chain
 from typing import Final
@@ -18,8 +18,7 @@ from fivespot.cli.shared.calendars.rules.known_days import span_of
 from fivespot.cli.shared.calendars.rules.locations import location_notes
 from fivespot.cli.shared.calendars.rules.margins import Margins
 from fivespot.cli.shared.calendars.rules.selection import EventFile, Selection
-from fivespot.core.errors import FivespotError
-from fivespot.core.public.remarks import Remark, by_severity, note, warning
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import join_first_names
 from fivespot.core.times.zones import canonical
 
@@ -69,18 +68,6 @@ def event_warnings(selection: Selection, calendar: EventCalendar, margins: Margi
         text = f"events without a length {effect}: {', '.join(names)}"
         yield warning("EventWithoutLength", "", text, "give them an end, or make them all-day events")
     yield from dict.fromkeys(remark for file in selection.files for remark in file.unread_part_warnings)
-
-
-def attach_remarks(error: FivespotError, remarks: Iterable[Remark]) -> None:
-    """Let an error carry remarks that may explain it: for `attached_remarks`, and for a traceback."""
-    vars(error)["remarks"] = by_severity(remarks)
-    for remark in attached_remarks(error):
-        error.add_note(str(remark))
-
-
-def attached_remarks(error: FivespotError) -> Iterable[Remark]:
-    """Return the remarks of `attach_remarks`."""
-    return getattr(error, "remarks", ())
 
 
 def _event_notes(selection: Selection) -> Iterator[Remark]:

@@ -9,7 +9,7 @@ import attrs
 
 from fivespot.cli.shared.calendars.exchanges import ExchangeCalendar
 from fivespot.cli.shared.calendars.ics import Export, Paths, read_exports
-from fivespot.cli.shared.calendars.remarks import attach_remarks, event_remarks
+from fivespot.cli.shared.calendars.remarks import event_remarks
 from fivespot.cli.shared.calendars.rules import arguments
 from fivespot.cli.shared.calendars.rules.conversion import CalendarSchedule, Conversion
 from fivespot.cli.shared.calendars.rules.coverage import days_of_events
@@ -32,7 +32,7 @@ from fivespot.core.names import (
     CALENDAR_SOURCE,
 )
 from fivespot.core.public.arguments import require_type
-from fivespot.core.public.remarks import Remark, by_severity, warning
+from fivespot.core.public.remarks import Remark, attach_remarks, by_severity, warning
 from fivespot.core.schedule.calendar_end import calendar_end, start_warning
 from fivespot.core.texts.phrases import count_with_noun
 from fivespot.core.times.instant import require_aware

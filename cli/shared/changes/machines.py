@@ -1,13 +1,10 @@
-"""Select the machines of a command, change each of them, and print the results.
-
-`lease` is always the namespace and the name of the controller's Lease, which shows whether a controller can
-act on the changes.
-"""
+"""Select the machines of a command, change each of them, and print the results."""
 
 import asyncio
 import sys
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
 from typing import Any, Final, Literal
 
 import attrs
@@ -15,23 +12,23 @@ import click
 
 from fivespot.adapters.options import F, with_options
 from fivespot.cli.shared.changes.rules.machine_changes import owner_precedence_text, why_overruled
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.shared.health.findings import outages_as_json
 from fivespot.cli.shared.health.rules.outages import Outages, node_outage
 from fivespot.cli.shared.options.cluster import ClusterAccess, cluster_and_user_options
-from fivespot.cli.shared.options.election import lease_options
-from fivespot.cli.shared.options.instants import current_time, use_sandbox_clock_if_any
+from fivespot.cli.shared.options.election import leader_options
 from fivespot.cli.shared.options.selection import require_one_scope, selection_options
 from fivespot.cli.shared.printing.output import echo_json, output_option
-from fivespot.cli.shared.printing.remarks import echo_remarks, on_one_line
+from fivespot.cli.shared.printing.remarks import on_one_line
 from fivespot.cli.shared.printing.terminal import progress
 from fivespot.cli.shared.printing.words import name_ranges
+from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.errors import FivespotError
+from fivespot.core.errors import Denial, FivespotError, denial_of
 from fivespot.core.kubernetes.bodies import name_of
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.library.selection import Selection
 from fivespot.core.library.statements import grouped
-from fivespot.core.names import LEADER_LEASE
 from fivespot.core.public.remarks import Level, Remark, messages_of
 from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.kube.client.gateway import Gateway
@@ -52,9 +49,8 @@ def change_options(command: F) -> F:
     everything = click.option("--all", "everything", is_flag=True, help=text)
     dry_run = click.option("--dry-run", is_flag=True, help="Only show what would change.  [default: no]")
     output = output_option("text", "json")
-    leases = lease_options(LEADER_LEASE)
     return with_options(
-        command, everything, selection_options(), dry_run, output, cluster_and_user_options, leases
+        command, everything, selection_options(), dry_run, output, cluster_and_user_options, leader_options
     )
 
 
@@ -69,6 +65,9 @@ class MachineResult:
         remarks: their texts have no subject either. A note says what the command replaces or keeps. A warning
             says that another tool will undo the change, or that the controller cannot act on the Node.
         text_if_blocked: replaces `text` if an outage blocks the change, and `text` would be false then.
+        names_outage: whether `text` says why the controller cannot act on the Node.
+        denial: the missing permission, if the change has failed for that.
+        of_schedules: whole remarks about the schedules of an override in stored format 1.
     """
 
     machine: str
@@ -77,6 +76,9 @@ class MachineResult:
     details: Mapping[str, Any] = attrs.field(factory=dict)
     remarks: Sequence[Remark] = ()
     text_if_blocked: str = ""
+    names_outage: bool = False
+    denial: Denial | None = None
+    of_schedules: Sequence[Remark] = ()
 
     @property
     def message(self) -> str:
@@ -109,8 +111,7 @@ async def chosen_machines(
     """Return the selected machines, and their stored objects by `namespace/name`.
 
     Raise ClickException if no machine is selected. `by_patch` reads named machines with an empty patch, for
-    users whose only permission is to patch them. If the cluster is a sandbox, the command uses its simulated
-    time from here on.
+    users whose only permission is to patch them.
     """
     stored: list[Mapping[str, Any]] = []
     get = get_by_patch if by_patch else Gateway.get
@@ -120,7 +121,6 @@ async def chosen_machines(
         which = f" with the labels {selection.selector}" if selection.selector else ""
         where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
         raise click.ClickException(f"there is no machine{which} in {where}")
-    await use_sandbox_clock_if_any(gateway)
     return fleet, {name_of(body): body for body in stored}
 
 
@@ -128,28 +128,26 @@ async def change_selected_machines(
     cluster: ClusterAccess,
     selection: Selection,
     doing: str,
-    change: Callable[[Gateway, MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
-    lease: tuple[str, str | None],
+    change: Callable[[Gateway, MachineView, Mapping[str, Any], datetime], Awaitable[MachineResult]],
     *,
     by_patch: bool = False,
 ) -> Outcomes:
-    """Connect, call `change` with each selected machine and its stored object, and return the results.
+    """Connect, call `change` with each selected machine, its stored object and the time; return the results.
 
     `doing` is the text of the spinner. For `by_patch`, see `chosen_machines`.
     """
-    async with await cluster.connect(announce=True) as gateway:
+    async with cluster.open(announce=True) as connection:
+        gateway = connection.gateway
         with progress(doing):
             fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
+            now = await connection.now()
             return await change_each(
-                gateway, fleet, lambda one: change(gateway, one, stored[one.metadata.key]), lease
+                connection, fleet, lambda one: change(gateway, one, stored[one.metadata.key], now)
             )
 
 
 async def change_each(
-    gateway: Gateway,
-    fleet: Fleet,
-    change: Callable[[MachineView], Awaitable[MachineResult]],
-    lease: tuple[str, str | None],
+    connection: Connection, fleet: Fleet, change: Callable[[MachineView], Awaitable[MachineResult]]
 ) -> Outcomes:
     """Call `change` for each machine, and then check for outages that keep the changes from taking effect.
 
@@ -160,15 +158,12 @@ async def change_each(
         try:
             return await change(machine)
         except FivespotError as error:
-            return MachineResult(machine.metadata.key, "failed", str(error))
+            return MachineResult(machine.metadata.key, "failed", str(error), denial=denial_of(error))
 
-    # `problem.object` is the kind and the name of a machine that could not be read. Keep only the name.
-    unreadable = [
-        MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
-    ]
+    unreadable = [MachineResult(it.about.key, "failed", str(it)) for it in fleet.problems if it.about]
     machines = [machine.view for machine in fleet.machines]
     results = await asyncio.gather(*map(change_one, machines))
-    outages = await read_outages(gateway, machines, *lease)
+    outages = await read_outages(connection, machines)
     checked = (
         _adjusted_for_outages(result, machine, outages)
         for result, machine in zip(results, machines, strict=True)
@@ -182,29 +177,30 @@ def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: 
     if result.text_if_blocked and outages.blocks(machine):
         result = attrs.evolve(result, text=result.text_if_blocked)
     outage = node_outage(machine)
-    # Do not quote the same cause twice.
-    if outage is None or outage.why in result.text:
+    if outage is None or result.names_outage:
         return result
     return attrs.evolve(result, remarks=[outage.remark, *result.remarks])
 
 
-def print_outcomes(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
+def print_outcomes(
+    log: RemarkLog, outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool
+) -> None:
     """Print what a command did to each machine, or would do in a dry run, as text or JSON.
 
     The text lists an unchanged machine only if the user has named it. Warnings, notes and errors go to
     standard error. So does a line of totals, which is omitted if the user has named exactly one machine.
     """
     results = outcomes.results
+    log.add_denials(one.denial for one in results)
     if output == "json":
         entries = [_result_as_json(result) for result in results]
-        outages = outages_as_json(outcomes.outages, machine_remarks(results))
-        echo_json({"dryRun": dry_run, "machines": entries, **outages})
+        echo_json({"dryRun": dry_run, "machines": entries, **remarks_and_outages(log, outcomes)})
     else:
         shown_states = ("changed", "unchanged") if selection.names else ("changed",)
         shown = [one for one in results if one.result in shown_states]
         for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
             click.echo(line)
-    echo_notes(outcomes)
+    echo_notes(log, outcomes)
     for one in results:
         if one.result == "failed":
             click.echo(f"Error: {one.message}", err=True)
@@ -228,10 +224,19 @@ def _totals_line(results: Sequence[MachineResult], *, dry_run: bool) -> str:
     )
 
 
-def echo_notes(outcomes: Outcomes) -> None:
+def remarks_and_outages(log: RemarkLog, outcomes: Outcomes, more: Iterable[Remark] = ()) -> dict[str, object]:
+    """Return the JSON keys for the outages and all remarks. Unlike a terminal, they merge no machines."""
+    outages = outcomes.outages
+    log.add_denials(each.denial for each in outages.warnings)
+    return outages_as_json(
+        outages, [*log.remarks, *outages.warnings, *machine_remarks(outcomes.results), *more]
+    )
+
+
+def echo_notes(log: RemarkLog, outcomes: Outcomes) -> None:
     """Print on standard error the outages of the cluster, and the remarks of each machine."""
     of_machines = machine_remarks(outcomes.results, merged=sys.stderr.isatty())
-    echo_remarks([*map(on_one_line, outcomes.outages.warnings), *of_machines])
+    log.echo([*map(on_one_line, outcomes.outages.warnings), *of_machines])
 
 
 def machine_remarks(results: Iterable[MachineResult], *, merged: bool = False) -> list[Remark]:
@@ -285,20 +290,20 @@ def text_for_way_of_lending(machine: MachineView, joining: str, plain: str) -> s
     return plain if machine.intent.node_name else joining
 
 
-def owner_first(machine: MachineView) -> str:
+def owner_first(machine: MachineView, now: datetime) -> str:
     """Return a sentence to append if the owner can keep the Node closed although it is offered; else "".
 
     After an override or a release, the user would otherwise expect the Node to open.
     """
-    rule = owner_precedence_text(machine, current_time())
+    rule = owner_precedence_text(machine, now)
     return f". Its owner still comes first: {rule}" if rule else ""
 
 
-def stronger_rule_text(machine: MachineView) -> str:
+def stronger_rule_text(machine: MachineView, now: datetime) -> str:
     """Return a sentence to append if a rule keeps the machine out despite override and provider; else "".
 
     An example is the kill switch. Without the sentence, the user would expect the machine to be lent.
     """
-    why = why_overruled(machine, current_time())
+    why = why_overruled(machine, now)
     out = text_for_way_of_lending(machine, "out of the cluster", "closed")
     return "" if why is None else f". Another rule keeps it {out} now: {why}"

@@ -1,38 +1,36 @@
 """For commands that read manifests: PATH, `-f` and `-k`, loading, and refusing a fleet with problems."""
 
+import contextlib
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Final, cast
 
+import attrs
 import click
 
 from fivespot.adapters.options import F
-from fivespot.cli.shared.printing.remarks import echo_remarks
 from fivespot.cli.shared.printing.terminal import progress
-from fivespot.core.public.remarks import Remark, info
+from fivespot.core.errors import Denial, FivespotError
+from fivespot.core.public.remarks import Remark, attach_remarks, info
 from fivespot.core.texts.phrases import count_with_noun
 lazy from fivespot.adapters.files.collector import without_garbage_collection
-lazy from fivespot.adapters.files.fleet import read_contents
+lazy from fivespot.adapters.files.fleet import Contents, read_contents
 lazy from fivespot.adapters.files.paths import Text
 lazy from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
-lazy from fivespot.core.library.fleet import Document, Fleet, Problem
+lazy from fivespot.core.library.fleet import Fleet, Problem
 lazy from fivespot.core.library.provider_copies import differing_copy_notes
 lazy from fivespot.core.library.selection import missing_namespace_warnings
 
 PATH: Final = click.Path(allow_dash=True, readable=False)
 """The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
-_KUSTOMIZE: Final = "fivespot.kustomize"
-"""A key in `click.Context.meta`."""
 
 
 def kustomize_option(command: F) -> F:
-    """Add the flag `-k` to a command whose paths are arguments. `load_fleet` and `load_documents` obey it."""
+    """Add the flag `-k` to a command whose paths are arguments. The command gets it as `kustomize`."""
     return click.option(
         "--kustomize",
         "-k",
         is_flag=True,
-        expose_value=False,
-        callback=lambda ctx, _, value: ctx.meta.update({_KUSTOMIZE: value}),
         help="Build each folder that has a kustomization.yaml, with kustomize or kubectl.  "
         "[default: read the files as they are]",
     )(command)
@@ -69,7 +67,7 @@ def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
 def file_options(command: F) -> F:
     """Add `-f PATH` and `-k DIR` to a command whose arguments are not paths.
 
-    The command gets the values of both options as `paths`, which may be empty.
+    The command gets the values of both options as `paths`, which may be empty, and the flag `kustomize`.
     """
 
     @click.option(
@@ -93,26 +91,21 @@ def file_options(command: F) -> F:
     )
     @functools.wraps(command)
     def gathered(*args: Any, paths: tuple[str, ...], kustomize: tuple[str, ...], **others: Any) -> Any:
-        click.get_current_context().meta[_KUSTOMIZE] = bool(kustomize)
-        return command(*args, paths=(*kustomize, *paths), **others)
+        return command(*args, paths=(*kustomize, *paths), kustomize=bool(kustomize), **others)
 
     return cast("F", gathered)
 
 
 def load_documents(
-    paths: Sequence[str], on_text: Callable[[Text], None] | None = None, *, as_deployed: bool = True
-) -> tuple[list[Document], list[Problem]]:
-    """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
-
-    Print the remarks on files that were left out. `on_text` is called with the text of each file. If the
-    command has got `-k`, folders are built with kustomize. For `as_deployed`, see `read_contents`.
-    """
-    ctx = click.get_current_context(silent=True)
-    kustomize = ctx is not None and ctx.meta.get(_KUSTOMIZE, False)
+    paths: Sequence[str],
+    on_text: Callable[[Text], None] | None = None,
+    *,
+    kustomize: bool,
+    as_deployed: bool = True,
+) -> Contents:
+    """Read manifests of all kinds, as `read_contents` does. `on_text` gets the text of each file."""
     with progress("reading manifests"):
-        contents = read_contents(paths, kustomize=kustomize, as_deployed=as_deployed, seen=on_text)
-    echo_remarks(contents.remarks)
-    return contents.documents, contents.problems
+        return read_contents(paths, kustomize=kustomize, as_deployed=as_deployed, seen=on_text)
 
 
 def load_fleet(
@@ -120,26 +113,48 @@ def load_fleet(
     allowed: AllowedGroups | None = None,
     scope: str | None = None,
     *,
+    kustomize: bool,
     as_deployed: bool = True,
 ) -> Fleet:
-    """Read manifests. Print on standard error how many objects of other kinds were skipped.
+    """Read manifests. The fleet's `remarks` name the files and the kinds that were left out.
 
     Args:
         paths: files, folders, or `-` for standard input.
         allowed: the API groups whose kinds machines may use; None for the defaults.
         scope: the value of the command's `-n`, if any. It only serves to warn that `-n` does not select the
             objects that have no namespace.
+        kustomize: as for `read_contents`.
         as_deployed: as for `read_contents`.
     """
     with progress("reading manifests"), without_garbage_collection():
-        documents, problems = load_documents(paths, as_deployed=as_deployed)
-        fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS, strict=False)
-        echo_remarks(missing_namespace_warnings(documents, scope))
-        del documents  # free them now, so that the next garbage collection need not scan them
+        contents = load_documents(paths, kustomize=kustomize, as_deployed=as_deployed)
+        fleet = Fleet.from_documents(
+            contents.documents, contents.problems, allowed or DEFAULT_GROUPS, strict=False
+        )
+        remarks = [*contents.remarks, *missing_namespace_warnings(contents.documents, scope)]
+        del contents  # free the documents now, so that the next garbage collection need not scan them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
-        echo_remarks([info("KindsSkipped", "", f"skipped objects of other kinds: {counts}")])
-    return fleet
+        remarks.append(info("KindsSkipped", "", f"skipped objects of other kinds: {counts}"))
+    return attrs.evolve(fleet, remarks=tuple(remarks))
+
+
+@contextlib.contextmanager
+def explained_by(remarks: Iterable[Remark]) -> Iterator[None]:
+    """Attach the remarks of a reader to a refusal in the block: a file that was left out may be its cause."""
+    try:
+        yield
+    except (FivespotError, click.ClickException) as error:
+        attach_remarks(error, remarks)
+        raise
+
+
+class ProblemsFound(click.ClickException):
+    """Ends a command whose input has problems. `denial` is that of the first problem that has one."""
+
+    def __init__(self, problems: Sequence[Problem], done: str) -> None:
+        super().__init__(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
+        self.denial: Denial | None = next(filter(None, (each.denial for each in problems)), None)
 
 
 def require_valid_fleet(fleet: Fleet, paths: Sequence[str], done: str) -> None:
@@ -160,15 +175,16 @@ def require_no_fleet_problems(fleet: Fleet, done: str) -> None:
 
 
 def require_no_problems(problems: Sequence[Problem], done: str, notes: Sequence[Remark] = ()) -> None:
-    """Print the problems with the input and the notes on them, and end the command if there is one.
+    """Print the problems with the input, and end the command if there is one. The error carries the `notes`.
 
     `done` is a past participle such as `simulated`, for the message `nothing was simulated`.
     """
     for problem in problems:
         click.echo(str(problem), err=True)
     if problems:
-        echo_remarks(notes)
-        raise click.ClickException(f"{count_with_noun(len(problems), 'problem')}; nothing was {done}")
+        error = ProblemsFound(problems, done)
+        attach_remarks(error, notes)
+        raise error
 
 
 def require_nonempty_fleet(fleet: Fleet, paths: Sequence[str]) -> None:

@@ -7,7 +7,7 @@ The cluster has accepted these objects, so a machine or provider with an invalid
 import asyncio
 import contextlib
 import difflib
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
@@ -23,11 +23,12 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.fields import mapping_field
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.library.fleet import Fleet, Machine, Problem, Provider, object_label
+from fivespot.core.library.fleet import Fleet, Machine, Origin, Problem, Provider, object_key
 from fivespot.core.library.selection import Selection, UnknownMachine, one_called
 from fivespot.core.library.simulation.schedules import simulated_provider_of
 from fivespot.core.names import PROVIDER_GROUP
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME
+from fivespot.core.public.remarks import ObjectKey
 
 
 def resource_of(kind: Kind) -> Resource:
@@ -36,6 +37,8 @@ def resource_of(kind: Kind) -> Resource:
 
 
 MACHINES: Final = resource_of(SCHEDULED_MACHINE)
+type _Listed = list[Provider] | Forbidden | None
+"""The providers of a kind; the error if the user may not list them; None if the kind is not served."""
 
 
 async def read_fleet(
@@ -43,10 +46,14 @@ async def read_fleet(
 ) -> Fleet:
     """Read the selected machines from the cluster, with the providers of their namespaces."""
     fleet = await read_machines(gateway, selection, allowed)
-    if not selection.names:
-        return await with_providers(gateway, fleet, [selection.scope(gateway.namespace)])
-    namespaces = {machine.view.metadata.namespace for machine in fleet.machines}
-    return await with_providers(gateway, fleet, namespaces)
+    return await with_providers(gateway, fleet, provider_scopes(selection, fleet, gateway.namespace))
+
+
+def provider_scopes(selection: Selection, fleet: Fleet, default_namespace: str) -> Iterable[str | None]:
+    """Return the namespaces (None: all) whose providers belong to the selected machines of `fleet`."""
+    if selection.names:
+        return {machine.namespace for machine in fleet.machines}
+    return [selection.scope(default_namespace)]
 
 
 _Get = Callable[[Gateway, Resource, str, str], Awaitable[Object]]
@@ -95,26 +102,47 @@ async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allow
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
-    """Return the fleet with the providers in these namespaces (None: all), read from the cluster.
+    """Return the fleet with the providers of `read_providers`."""
+    return (await read_providers(gateway, fleet.machines, namespaces)).added_to(fleet)
 
-    List all of our provider kinds, and other kinds only if a machine depends on them. `problems` gets an
-    entry for each kind that a machine depends on, but that the user may not list.
+
+@attrs.define
+class StoredProviders:
+    """The providers in a cluster.
+
+    Attributes:
+        denied: a problem for each kind that a machine depends on, but that the user may not list.
+        unserved: the kinds that were looked for, and have no CRD.
     """
-    providers: list[Provider] = []
-    problems = list(fleet.problems)
+
+    found: list[Provider] = attrs.field(factory=list)
+    denied: list[Problem] = attrs.field(factory=list)
+    unserved: set[str] = attrs.field(factory=set)
+
+    def added_to(self, fleet: Fleet) -> Fleet:
+        """Return the fleet with these providers instead of its own, and with the problems."""
+        return attrs.evolve(fleet, providers=self.found, problems=(*fleet.problems, *self.denied))
+
+
+async def read_providers(
+    gateway: Gateway, machines: Sequence[Machine], namespaces: Iterable[str | None]
+) -> StoredProviders:
+    """List our provider kinds in these namespaces (None: all), and other kinds that a machine depends on."""
+    stored = StoredProviders()
     for namespace in namespaces:
         by_kind = await _list_providers(gateway, PROVIDER_KIND_BY_NAME, namespace)
-        machines = [each for each in fleet.machines if namespace in (None, each.view.metadata.namespace)]
-        used_kinds = _used_kinds(machines, by_kind[COMPOSITE.name])
+        here = [each for each in machines if namespace in (None, each.namespace)]
+        used_kinds = _used_kinds(here, by_kind[COMPOSITE.name])
         by_kind |= await _list_providers(gateway, sorted(used_kinds - set(by_kind)), namespace)
         for kind, result in by_kind.items():
-            if not isinstance(result, Forbidden):
-                providers += result
+            if result is None:
+                stored.unserved.add(kind)
+            elif not isinstance(result, Forbidden):
+                stored.found += result
             elif kind in used_kinds:
-                problems.append(
-                    Problem(file="", line=0, object=kind, field="", value=None, remedy=str(result))
-                )
-    return attrs.evolve(fleet, providers=tuple(providers), problems=tuple(problems))
+                problem = Origin().problem(ObjectKey(kind), InvalidSpec("", None, str(result)))
+                stored.denied.append(attrs.evolve(problem, denial=result.denial))
+    return stored
 
 
 async def patch_machine(
@@ -170,21 +198,16 @@ def _decode_machines(
         try:
             machines.append(Machine(view=read_machine(body, kind=scheduled_machine(allowed))))
         except InvalidSpec as error:
-            label = object_label(body)
-            problems.append(
-                Problem(
-                    file="", line=0, object=label, field=error.field, value=error.value, remedy=error.remedy
-                )
-            )
+            problems.append(Origin().problem(object_key(body), error))
     return Fleet(machines=tuple(machines), problems=tuple(problems))
 
 
-def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden) -> set[str]:
+def _used_kinds(machines: list[Machine], composites: _Listed) -> set[str]:
     """Return the provider kinds that the machines depend on, directly or through composite providers.
 
     If the user may not list the composites, only direct references count.
     """
-    unvisited = {} if isinstance(composites, Forbidden) else {one.key: one for one in composites}
+    unvisited = {one.key: one for one in composites} if isinstance(composites, list) else {}
     kinds = set()
     to_visit = [key for machine in machines if (key := machine.provider_key)]
     while to_visit:
@@ -202,17 +225,15 @@ def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden)
 
 async def _list_providers(
     gateway: Gateway, kinds: Iterable[str], namespace: str | None
-) -> dict[str, list[Provider] | Forbidden]:
-    """Return the providers of each kind; the error instead, for a kind that the user may not list."""
-
-    async def of_kind(kind: str) -> tuple[str, list[Provider] | Forbidden]:
+) -> dict[str, _Listed]:
+    async def of_kind(kind: str) -> tuple[str, _Listed]:
         try:
             ours = PROVIDER_KIND_BY_NAME.get(kind)
             resource = resource_of(ours.kind) if ours else await gateway.resolve(PROVIDER_GROUP, kind)
             listed = await gateway.list(resource, namespace)
             return kind, [_provider(resource, body) for body in listed.each()]
         except KindNotServed, NotFound:
-            return kind, []
+            return kind, None
         except Forbidden as error:
             return kind, error
 

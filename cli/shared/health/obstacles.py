@@ -5,15 +5,13 @@ Many users may read none of them. That is no error, but it is reported.
 
 import contextlib
 from collections.abc import Collection, Iterable, Sequence
-from datetime import datetime
 
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, NotFound
-from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.cli.shared.connection import Connection
 from fivespot.cli.shared.health.outages import nodes_named, read_outages, with_waiting_owners
 from fivespot.cli.shared.health.rules.obstacles import Obstacles
-from fivespot.cli.shared.health.rules.unreported_agents import due_to_report, unreported_agents
 from fivespot.cli.shared.health.unchecked import not_checked
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
@@ -23,50 +21,27 @@ from fivespot.core.names import CAPI_GROUP, MACHINE_LABEL, V1BETA2
 from fivespot.core.public.remarks import Remark
 
 
-async def read_obstacles(
-    gateway: Gateway, machines: Iterable[Machine], lease_namespace: str, lease: str | None
-) -> Obstacles:
-    """Read what keeps these machines from following their schedules, and what could not be checked.
-
-    `lease` names the controller's Lease; None for the default.
-    """
-    machines = list(machines)
-    pauses, pause_warnings = await read_pauses(gateway, machines)
-    outages = await read_outages(gateway, [each.view for each in machines], lease_namespace, lease)
+async def read_obstacles(connection: Connection, machines: Sequence[Machine]) -> Obstacles:
+    """Read what keeps these machines from following their schedules, and what could not be checked."""
+    pauses, pause_warnings = await read_pauses(connection, machines)
+    outages = await read_outages(connection, [each.view for each in machines])
     return Obstacles(pauses=pauses, unread=tuple(pause_warnings), outages=outages)
 
 
-async def read_obstacles_and_owners(
-    gateway: Gateway,
-    machines: Sequence[Machine],
-    lease_namespace: str,
-    lease: str | None,
-    *,
-    allow_local: bool,
-) -> Obstacles:
+async def read_obstacles_and_owners(connection: Connection, machines: Sequence[Machine]) -> Obstacles:
     """Return the result of `read_obstacles`, plus the owners whose requests wait because of an outage."""
-    obstacles = await read_obstacles(gateway, machines, lease_namespace, lease)
-    views = [each.view for each in machines]
-    outages = await with_waiting_owners(gateway, views, obstacles.outages, allow_local=allow_local)
+    obstacles = await read_obstacles(connection, machines)
+    outages = await with_waiting_owners(connection, [each.view for each in machines], obstacles.outages)
     return attrs.evolve(obstacles, outages=outages)
 
 
-async def with_unreported_agents(
-    gateway: Gateway, machines: Iterable[Machine], obstacles: Obstacles, now: datetime
-) -> Obstacles:
-    """Return `obstacles` with a note for lent Nodes without a heartbeat. Usually, this reads nothing."""
-    due = due_to_report((each.view for each in machines), now)
-    nodes = None
-    with contextlib.suppress(ApiError):
-        nodes = await nodes_named(gateway, {each.intent.node_name for each in due})
-    return attrs.evolve(obstacles, unread=(*obstacles.unread, *unreported_agents(due, nodes)))
-
-
-async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[Remark]]:
+async def read_pauses(
+    connection: Connection, machines: Iterable[Machine], *, list_all: bool = False
+) -> tuple[Pauses, list[Remark]]:
     """Read which Clusters and CAPI Machines in the machines' namespaces are paused.
 
     Cluster API does not act on paused objects, so a schedule has no effect there. The second result has a
-    warning for each kind that cannot be read.
+    warning for each kind that cannot be read. `list_all` is for a report that lists all namespaces anyway.
     """
     capi_views = [each.view for each in machines if not each.view.intent.node_name]
     pauses = Pauses()
@@ -74,27 +49,27 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
     lent = [each for each in capi_views if is_lent(each.status)]
     # Any machine depends on its Cluster, but only a lent machine depends on a CAPI Machine.
     for kind, affected in (("Cluster", capi_views), ("Machine", lent)):
-        for namespace in sorted({each.metadata.namespace for each in affected}):
+        for namespace in dict.fromkeys(None if list_all else each.metadata.namespace for each in affected):
             try:
-                await _add_pauses(pauses, gateway, kind, namespace)
+                await _add_pauses(pauses, connection, kind, namespace)
             except ApiError as error:
                 warning_by_kind[kind] = not_checked(f"pause of {kind}s", error)
     return pauses, list(warning_by_kind.values())
 
 
-async def _add_pauses(pauses: Pauses, gateway: Gateway, kind: str, namespace: str) -> None:
+async def _add_pauses(pauses: Pauses, connection: Connection, kind: str, namespace: str | None) -> None:
     selector = MACHINE_LABEL if kind == "Machine" else None
     with contextlib.suppress(KindNotServed, NotFound):  # without Cluster API, nothing is paused
-        resource = await gateway.resolve(CAPI_GROUP, kind, V1BETA2)
-        for body in (await gateway.list(resource, namespace, selector)).each():
+        resource = await connection.gateway.resolve(CAPI_GROUP, kind, V1BETA2)
+        for body in (await connection.listed(resource, namespace, selector)).each():
             pauses.add(kind, body)
 
 
 async def read_nodes(
-    gateway: Gateway, names: Collection[str]
+    connection: Connection, names: Collection[str]
 ) -> tuple[dict[str, NodeView] | None, list[Remark]]:
     """Return those of these Nodes that exist; or None and a warning, if they cannot be read."""
     try:
-        return await nodes_named(gateway, names), []
+        return await nodes_named(connection, names), []
     except ApiError as error:
         return None, [not_checked("Nodes of new machines", error)]

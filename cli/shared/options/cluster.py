@@ -1,12 +1,15 @@
 """The options that name a cluster and a user. `adapters/kube/client/config` reads the kubeconfig."""
 
+import contextlib
 import functools
+from collections.abc import AsyncIterator
 from typing import Any, Final, cast
 
 import attrs
 import click
 
 from fivespot.adapters.options import F, setting
+from fivespot.cli.shared.connection import Connection, LeaseName
 from fivespot.cli.shared.printing.terminal import without_progress
 lazy from fivespot.adapters.kube.client.gateway import Gateway
 
@@ -18,12 +21,14 @@ class ClusterAccess:
     Attributes:
         acting_as: a user to impersonate.
         groups: the groups of that user.
+        lease: the controller's.
     """
 
     kubeconfig: str | None = None
     context: str | None = None
     acting_as: str | None = None
     groups: tuple[str, ...] = ()
+    lease: LeaseName = LeaseName()
 
     @property
     def kubectl_flags(self) -> list[str]:
@@ -54,6 +59,15 @@ class ClusterAccess:
         if announce:
             click.echo(f"Using {gateway.label}", err=True)
         return gateway
+
+    @contextlib.asynccontextmanager
+    async def open(self, *, announce: bool = False, allow_local: bool = False) -> AsyncIterator[Connection]:
+        """Yield a connection to the cluster, and close it. See `connect` and `Connection`."""
+        async with (
+            await self.connect(announce=announce) as gateway,
+            Connection(gateway, self.lease, allow_local) as connection,
+        ):
+            yield connection
 
 
 def cluster_options(command: F) -> F:

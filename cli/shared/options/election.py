@@ -2,19 +2,22 @@
 
 import functools
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
+import attrs
 import click
 
 from fivespot.adapters.options import F, setting, with_options
+from fivespot.cli.shared.connection import LeaseName
+from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.instants import SECONDS
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.names import SYSTEM_NAMESPACE
+from fivespot.core.names import LEADER_LEASE, SYSTEM_NAMESPACE
 lazy from fivespot.adapters.kube.runtime.election.election_state import Timing
 lazy from fivespot.adapters.kube.runtime.manager import Election
 
 
-def lease_options(default_name: str) -> Callable[[F], F]:
+def _lease_options(default_name: str) -> Callable[[F], F]:
     """Add `--lease-name` and `--lease-namespace`. The help shows `default_name` as the name's default."""
     name = setting(
         "--lease-name",
@@ -30,6 +33,20 @@ def lease_options(default_name: str) -> Callable[[F], F]:
         help="Namespace of the Lease.",
     )
     return lambda command: name(namespace(command))
+
+
+def leader_options(command: F) -> F:
+    """Add the options of the controller's Lease, as a part of `cluster`. Put it below `cluster_options`."""
+
+    @_lease_options(LEADER_LEASE)
+    @functools.wraps(command)
+    def gathered(
+        *args: Any, cluster: ClusterAccess, lease_name: str | None, lease_namespace: str, **others: Any
+    ) -> Any:
+        lease = LeaseName(lease_namespace, lease_name or LEADER_LEASE)
+        return command(*args, cluster=attrs.evolve(cluster, lease=lease), **others)
+
+    return cast("F", gathered)
 
 
 def election_options(default_name: str) -> Callable[[F], F]:
@@ -64,7 +81,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
             help="Elect a leader among the replicas. Only the holder of the Lease acts; "
             "the others are standbys.",
         ),
-        lease_options(default_name),
+        _lease_options(default_name),
         duration_option(
             "lease-duration",
             15,

@@ -12,12 +12,8 @@ from fivespot.core.times.instant import format_instant
 from fivespot.core.times.local_time import format_local_time
 from fivespot.core.times.typed_time import TypedTime
 from fivespot.core.times.zones import DEFAULT_ZONE, zone
-lazy from fivespot.adapters.kube.client.gateway import Gateway
-lazy from fivespot.cli.shared.fleets.server_time import sandbox_time
 lazy from fivespot.core.library.fleet import Fleet
 lazy from fivespot.core.library.selection import zones_of
-
-_SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 
 class Typed[T](click.ParamType[T]):
@@ -39,24 +35,15 @@ class Typed[T](click.ParamType[T]):
 
 
 def current_time() -> datetime:
-    """Return the time in whole seconds: the sandbox's, if `use_sandbox_clock_if_any` has found one.
-
-    Commands use this instead of `datetime.now`, because the cluster of `5spot sandbox` has a simulated clock.
-    """
-    ctx = click.get_current_context(silent=True)
-    of_sandbox: datetime | None = ctx.meta.get(_SANDBOX_TIME) if ctx else None
-    return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
-
-
-async def use_sandbox_clock_if_any(gateway: Gateway) -> None:
-    """If the cluster is a sandbox, make `current_time` return its simulated time from now on."""
-    click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
+    """Return this computer's time in whole seconds. A cluster may have another: `Connection.now`."""
+    return datetime.now(UTC).replace(microsecond=0)
 
 
 def instant_of(
     typed: TypedTime,
     flag: str,
     fleet: Fleet,
+    now: datetime,
     *,
     after: datetime | None = None,
     display_tz: str | None = None,
@@ -67,6 +54,7 @@ def instant_of(
         typed: the value of the option.
         flag: the name of the option, for messages.
         fleet: the time zone of its schedules applies to a time without a zone.
+        now: the present, also for a time without a date.
         after: the instant from which a relative time, such as `1h30m` or `friday`, counts; by default now.
         display_tz: the time zone to use if the schedules have none, or several.
 
@@ -77,7 +65,7 @@ def instant_of(
     if display_tz and len(zones) != 1:
         zones = {display_tz}
     try:
-        at = typed.resolve(current_time(), zones, after=after)
+        at = typed.resolve(now, zones, after=after)
     except InvalidSpec as error:
         raise click.BadParameter(f"{typed.text!r}: {error.remedy}", param_hint=f"'{flag}'") from error
     if typed.lacks_date_or_zone:

@@ -21,11 +21,11 @@ def range_options(start_help: str, end_help: str) -> Callable[[F], F]:
 
 
 def time_range(
-    start: TypedTime, end: TypedTime, fleet: Fleet, display_tz: str | None
+    start: TypedTime, end: TypedTime, fleet: Fleet, now: datetime, display_tz: str | None
 ) -> tuple[datetime, datetime]:
     """Return the instants of `--from` and `--to`. A range that is empty or too long is a usage error."""
-    begin = instant_of(start, "--from", fleet, display_tz=display_tz)
-    until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
+    begin = instant_of(start, "--from", fleet, now, display_tz=display_tz)
+    until = instant_of(end, "--to", fleet, now, after=begin, display_tz=display_tz)
     if not timedelta() < until - begin <= MAX_LENGTH:
         how = "after" if until <= begin else f"at most {MAX_LENGTH.days} days (ten years) after"
         raise click.UsageError(f"--to {format_instant(until)} must be {how} --from {format_instant(begin)}")

@@ -1,14 +1,9 @@
-"""Print remarks: on standard error, in a report, and as JSON.
-
-Each remark of a command passes through its `RemarkLog`, also one that a shared reader makes. JSON, markdown
-and HTML take theirs from there, so they have all that a terminal shows.
-"""
+"""Print remarks: on standard error, in a report, and as JSON."""
 
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from typing import Any, Final, NoReturn
+from typing import Any, Final
 
 import attrs
 import click
@@ -24,37 +19,6 @@ _MAX_IN_REPORT: Final = 10
 """Of each level. A comment on GitHub has at most 65,536 characters."""
 
 
-@attrs.define
-class RemarkLog:
-    """The remarks of one command, as the object of click's context."""
-
-    remarks: dict[Remark, None] = attrs.field(factory=dict)
-    deferred: list[Remark] | None = None
-    closing: Callable[[], Iterable[Remark]] = tuple
-    """Returns the remarks that will follow the command's output, as far as they are known."""
-
-
-def _log() -> RemarkLog:
-    context = click.get_current_context(silent=True)  # another thread has none
-    return RemarkLog() if context is None else context.find_root().ensure_object(RemarkLog)
-
-
-def record_remarks(remarks: Iterable[Remark]) -> None:
-    """Add remarks to the log without printing them, for a command whose report shows them."""
-    _log().remarks.update(dict.fromkeys(remarks))
-
-
-def echo_remarks(remarks: Iterable[Remark]) -> None:
-    """Print remarks on standard error, each once and the most severe first, and add them to the log."""
-    ordered = by_severity(remarks)
-    record_remarks(ordered)
-    if (deferred := _log().deferred) is not None:
-        deferred += ordered
-        return
-    for remark in ordered:
-        echo_remark(remark)
-
-
 def echo_remark(remark: Remark) -> None:
     """Print one remark on standard error, now. A terminal gets `Warning: ` in colour, unless it declines."""
     prefix = _PREFIXES[remark.level]
@@ -65,7 +29,6 @@ def echo_remark(remark: Remark) -> None:
     allows_colour = not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
     # The width of a pipe is 0.
     uses_colour = remark.level is Level.WARNING and allows_colour and terminal_width(sys.stderr)
-    record_remarks([remark])
     with styled(sys.stderr, coloured if uses_colour else str):
         click.echo(prefix + remark.message, err=True)
 
@@ -79,45 +42,10 @@ def echo_groups(groups: Mapping[str, Sequence[Remark]]) -> None:
         click.echo(f"\n{heading}" if number else heading, err=True)
         for remark in groups[heading]:
             if remark.level is Level.INFO:
-                record_remarks([remark])
                 text = remark.message
                 click.echo(f"  {text[0].upper()}{text[1:]}{'' if '\n' in text else '.'}", err=True)
             else:
                 echo_remark(remark)
-
-
-def fail_with_remarks(error: str, remarks: Iterable[Remark]) -> NoReturn:
-    """Print an error with the remarks below it, and end the command with exit status 1."""
-    click.ClickException(error).show()
-    echo_remarks(remarks)
-    raise click.exceptions.Exit(1)
-
-
-@contextmanager
-def deferred_remarks() -> Iterator[None]:
-    """Hold back what `echo_remarks` gets during the block, and print it together, also after an error."""
-    log = _log()
-    log.deferred = []
-    try:
-        yield
-    finally:
-        remarks = log.deferred
-        log.deferred = None
-        echo_remarks(remarks)
-
-
-def take_deferred(at_least: Level) -> list[Remark]:
-    """Return the deferred remarks from this level up, for a report. Standard error then does not get them."""
-    deferred = _log().deferred or []
-    taken = [remark for remark in deferred if remark.level >= at_least]
-    deferred[:] = (remark for remark in deferred if remark.level < at_least)
-    return by_severity(taken)
-
-
-def logged_remarks() -> list[Remark]:
-    """Return all remarks of this command so far, the most severe first."""
-    log = _log()
-    return by_severity([*log.remarks, *log.closing()])
 
 
 def on_one_line(remark: Remark) -> Remark:
@@ -136,7 +64,7 @@ def report_lines(remarks: Sequence[Remark], quoted: Callable[[str], str]) -> Ite
 
 def remark_as_json(remark: Remark, **keys: str) -> dict[str, Any]:
     """Return a remark as a JSON value. `keys` are a command's own names for some keys, as in formats.md."""
-    fields = attrs.asdict(remark, recurse=False)
+    fields = attrs.asdict(remark, recurse=False, filter=attrs.filters.exclude("about", "denial"))
     fields |= {"level": remark.level.value, "value": as_json_scalar(remark.value)}
     fields["machines"] = list(remark.machines)
     return {keys.get(name, name): value for name, value in fields.items()}

@@ -16,7 +16,7 @@ from fivespot.core.decision.lending import must_leave_now, owner_waits
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, owner_reference_to
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.fields import mapping_field
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import Denial, InvalidSpec
 
 
 @attrs.frozen(kw_only=True)
@@ -29,6 +29,7 @@ class Deletion:
         has_machine: whether a Machine exists. If they could not be listed, status decides.
         orphans: whether its objects of Cluster API stay.
         refusal: why the command must not delete any machine, and what to do; empty if it may.
+        denial: the missing permission, if that is the cause of the refusal.
     """
 
     machine: Mapping[str, Any]
@@ -37,6 +38,7 @@ class Deletion:
     has_machine: bool = False
     orphans: bool = False
     refusal: str = ""
+    denial: Denial | None = None
 
     @property
     def keeps_host(self) -> bool:

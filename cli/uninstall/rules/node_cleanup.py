@@ -17,6 +17,7 @@ from fivespot.core.decision.plain_node.consent import is_of_cluster_api
 from fivespot.core.decision.plain_node.steps import OUR_EXCLUSION, has_our_cordon, is_closed
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.decision.reading.fields import entries, mapping_field
+from fivespot.core.errors import Denial
 from fivespot.core.texts.phrases import one_line
 
 
@@ -28,6 +29,7 @@ class Cleanup:
         removed: each thing that is removed, such as `taint KEY:EFFECT`.
         patch: a merge patch for this version of the Node.
         why_spared: why the Node stays as it is; then nothing is removed.
+        denial: the missing permission, if that is why.
         cordoned: whether the Node keeps a cordon that is not ours.
         kept_until: the end of its owner's `request --until`, as the Node has it; empty without one.
     """
@@ -36,6 +38,7 @@ class Cleanup:
     removed: tuple[str, ...] = ()
     patch: Mapping[str, Any] | None = None
     why_spared: str = ""
+    denial: Denial | None = None
     cordoned: bool = False
     kept_until: str = ""
 

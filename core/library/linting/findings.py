@@ -194,7 +194,7 @@ def _lint_providers(fleet: Fleet) -> Iterator[Remark]:
     # An invalid machine or composite is missing from the fleet, but may refer to a provider that seems
     # unused. The finding then mentions this doubt, so that the user does not delete a needed provider.
     all_references_known = not any(
-        problem.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for problem in fleet.problems
+        each.about and each.about.kind in (SCHEDULED_MACHINE.name, COMPOSITE.name) for each in fleet.problems
     )
     for provider in fleet.providers:
         if provider.key not in used:

@@ -10,13 +10,15 @@ import pytest
 from fivespot.cli.doctor.rules.cluster_api import check_cluster_api_runs, check_clusters, check_contract_label
 from fivespot.cli.shared.health.rules import checks
 from fivespot.cli.shared.health.rules.checks import shortened
+from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE, crd
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.knowledge import Absent, Present, Unknown
 from fivespot.core.decision.observation import ClusterView, MachineView, ProviderView
 from fivespot.core.decision.reading import read_capi_machine, read_machine
-from fivespot.core.public.remarks import Level, info
+from fivespot.core.public.remarks import Level, failure, info
+from tests.cli.findings import lease
 from tests.support import builders
 
 NOW = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -97,8 +99,7 @@ def test_missing_version_of_a_crd_is_a_failure() -> None:
 def test_lease_shows_whether_a_controller_leads(
     holder: str, ago: int | None, level: Level, code: str, data: str
 ) -> None:
-    renewed = None if ago is None else NOW - timedelta(seconds=ago)
-    found = checks.leader("5spot-system/5spot-leader", holder, renewed, timedelta(seconds=15), NOW)
+    found = lease(holder, ago).checked("controller")
     assert (found.level, found.code, data in found.text) == (level, code, True)
 
 
@@ -107,19 +108,18 @@ def test_lease_shows_whether_a_controller_leads(
 
 def test_invalid_spec_is_reported_with_its_field() -> None:
     bad = machine("odd", clusterName="", nodeTaints=[{"key": "a", "effect": "Never"}])
-    (found,) = checks.specs([machine(), bad])
-    assert found.level is Level.ERROR
-    assert found.text.startswith("floor/odd: spec.")
+    (found,) = (each for each in problems([machine(), bad], {}, NOW) if each.level is Level.ERROR)
+    assert (found.code, found.subject) == ("ReferencesInvalid", "floor/odd")
+    assert bad.problems[0].field in found.text
 
 
 def test_equal_findings_are_shortened_after_ten() -> None:
-    found = list(shortened(checks.specs([machine(f"odd-{n}", clusterName="") for n in range(14)])))
+    found = list(shortened(failure("Odd", f"odd-{n}", "is odd") for n in range(14)))
     assert len(found) == 11
-    assert found[-1].text == "and 4 more like this"
-    assert found[-1].level is Level.ERROR
+    assert (found[-1].code, found[-1].level, "4" in found[-1].text) == ("Odd", Level.ERROR, True)
 
 
-def test_missing_paused_or_deleting_cluster_is_reported() -> None:
+def test_missing_or_deleting_cluster_is_reported() -> None:
     machines = [machine(f"m-{name}", clusterName=name) for name in ("gone", "paused", "going", "well", "odd")]
     known = {
         ("floor", "paused"): Present(ClusterView(paused=True)),
@@ -131,7 +131,6 @@ def test_missing_paused_or_deleting_cluster_is_reported() -> None:
     found = {finding.subject: (finding.level, finding.code) for finding in check_clusters(machines, known)}
     assert found == {
         "Cluster floor/gone": (Level.ERROR, "ClusterNotFound"),
-        "Cluster floor/paused": (Level.WARNING, "Paused"),
         "Cluster floor/going": (Level.WARNING, "ClusterDeleting"),
         "Cluster floor/odd": (Level.WARNING, "ObjectUnreadable"),
     }

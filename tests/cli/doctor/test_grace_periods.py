@@ -28,7 +28,7 @@ DESK = plain_desk("desk-7")
 
 def warnings(machine: Manifest, *changes: dict[str, Any]) -> list[Remark]:
     pods = [changed(POD, each) for each in changes]
-    return long_grace_warnings(pods, [read_machine(machine)], "grace periods")
+    return long_grace_warnings(pods, [read_machine(machine)])
 
 
 def deleted(seconds: int) -> dict[str, Any]:

@@ -9,6 +9,8 @@ from fivespot.cli.doctor.rules.deployments import (
     Deployment,
     check_placement,
     controller_account,
+    other_installations,
+    own_leader,
     read_deployment,
     replicas,
 )
@@ -18,6 +20,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CONSENT_LABEL
 from fivespot.core.public.remarks import Level
+from tests.cli.findings import lease
 from tests.cli.running import ROOT
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING
@@ -51,17 +54,17 @@ def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
     for changes, level, words in rows:
         with subtests.test(words):
             both = [shipped("controller", changes), shipped("providers", changes)]
-            found = replicas(both, "5spot-system", has_leader=True)
+            found = replicas(both, "ns", [lease()])
             assert [each.level for each in found if words in each.text] == [level, level]
 
 
 def test_missing_deployment_fails_only_without_a_leader() -> None:
     half = [shipped("controller", RUNNING)]
-    assert [each.level for each in replicas(half, "ns", has_leader=False)] == [
+    assert [each.level for each in replicas(half, "ns", [lease(holder="")])] == [
         Level.INFO,
         Level.ERROR,
     ]
-    assert [each.level for each in replicas(half, "ns", has_leader=True)] == [
+    assert [each.level for each in replicas(half, "ns", [lease()])] == [
         Level.INFO,
         Level.WARNING,
     ]
@@ -69,10 +72,29 @@ def test_missing_deployment_fails_only_without_a_leader() -> None:
 
 def test_controller_outside_the_cluster_needs_only_to_lead() -> None:
     other = [shipped("controller", {"spec.selector.matchLabels.app": "other"})]
-    assert list(replicas(other, "ns", has_leader=True)) == []
-    (found,) = replicas(other, "ns", has_leader=False)
+    assert list(replicas(other, "ns", [lease()])) == []
+    (found,) = replicas(other, "ns", [lease(holder="")])
     assert (found.level, found.subject) == (Level.ERROR, "controller")
     assert "5spot controller run" in found.remedy
+
+
+@pytest.mark.parametrize(
+    ("leases", "installed", "codes"),
+    [
+        ([], True, ["LeaseNotFound"]),
+        ([], False, ["ControllerNotFound"]),
+        ([lease(holder="")], True, ["LeaseNotHeld"]),
+        ([lease(holder="")], False, ["ControllerNotFound"]),
+        ([lease(ago=60)], False, ["ControllerNotFound", "LeaseNotRenewed"]),
+        ([lease(), lease(holder="", namespace="old")], False, ["LeaseRenewed"]),
+        ([lease(), lease(namespace="other")], True, ["LeaseRenewed", "InstalledTwice"]),
+    ],
+)
+def test_missing_leader_is_reported_once(leases, installed, codes):
+    found = [shipped(each, RUNNING) for each in ("controller", "providers")] if installed else []
+    results = [*replicas(found, "ns", leases), *own_leader(leases, "ns", "leader", found)]
+    results += other_installations(leases, "ns")
+    assert [each.code for each in results if each.code != "DeploymentAvailable"] == codes
 
 
 def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> None:

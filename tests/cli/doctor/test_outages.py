@@ -6,8 +6,8 @@ from fivespot.cli.shared.health.rules.outages import node_outage, stopped_provid
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.public.remarks import info, warning
 from fivespot.core.reconcile.access import CONNECTION_KEPT_TEXT
+from tests.cli.findings import lease
 from tests.support import builders
 from tests.support.desks import MONDAY, plain_desk, reclaimed
 
@@ -30,10 +30,8 @@ ALL = "5spot-provider"
 )
 def test_provider_is_named_if_a_machine_needs_it(kind, running, stopped, named):
     machine = read_machine(builders.scheduled_machine("desk", schedule=builders.reference("nights", kind)))
-    leases = [(it, info("LeaseRenewed", it, "")) for it in running] + [
-        (it, warning("LeaseNotHeld", it, "")) for it in stopped
-    ]
-    assert [it.subject for it in stopped_providers(leases, [machine])] == named
+    leases = [lease(name=it) for it in running] + [lease(holder="", name=it) for it in stopped]
+    assert [it.subject for it in stopped_providers(leases, [machine])] == [f"Lease ns/{it}" for it in named]
 
 
 @pytest.mark.parametrize(

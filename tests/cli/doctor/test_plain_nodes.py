@@ -7,16 +7,12 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.files.installation import shipped_objects
-from fivespot.cli.doctor.rules.plain_nodes import (
-    check_daemon_sets,
-    check_own_pod_placement,
-    check_unconfirmed_agents,
-)
+from fivespot.cli.doctor.rules.plain_nodes import check_daemon_sets, check_own_pod_placement
 from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT_LABEL, LEAVING_TAINT
-from fivespot.core.public.remarks import Level
+from fivespot.core.public.remarks import Level, warning
 from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "keep", "set"
@@ -73,7 +69,7 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
     ]
     for changes, fixes in rows:
         with subtests.test(str(changes)):
-            found = check_daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
+            found = check_daemon_sets([changed(NETWORK, changes)], [DESK])
             warnings = [each for each in found if each.level >= Level.WARNING]
             assert [each.remedy.split()[0] for each in warnings] == fixes
             assert all(each.text.endswith(": kube-system/network") for each in warnings)
@@ -108,7 +104,7 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
     tolerated = [LENT, {"key": CLOSED_TAINT}]
     for spec, of_node, keys in rows:
         with subtests.test(str((spec, of_node))):
-            cluster = ([changed(DESK, of_node)], "DaemonSets", [lender(**spec)])
+            cluster = ([changed(DESK, of_node)], [lender(**spec)])
             (found,) = check_daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
             assert (found.level is Level.WARNING, "kube-system/network" in found.text) == (bool(keys),) * 2
             assert re.findall(r"key: (\S+),", found.remedy) == keys
@@ -123,31 +119,12 @@ def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
     (agent,) = (each for each in shipped_objects(folder) if each["kind"] == "DaemonSet")
     stored = changed(agent, {"spec.updateStrategy.type": "RollingUpdate", "status.desiredNumberScheduled": 3})
     desk = changed(DESK, {"metadata.labels": {names.AGENT_LABEL: names.AGENT_LABEL_VALUE}})
-    (found,) = check_daemon_sets([stored], [desk], "DaemonSets", [lender(notice="30m", nodeTaints=[LENT])])
+    (found,) = check_daemon_sets([stored], [desk], [lender(notice="30m", nodeTaints=[LENT])])
     assert found.text == "1 on 1 Node of spec.node, and none needs a change"
 
 
-@pytest.mark.parametrize(
-    ("phase", "reason", "levels"),
-    [
-        ("Active", "AgentStarting", [Level.WARNING]),
-        ("Active", "AgentWatching", []),
-        ("Pending", "AgentStarting", []),
-    ],
-)
-def test_open_node_without_a_heartbeat_gets_no_all_clear(
-    phase: str, reason: str, levels: list[Level]
-) -> None:
-    ready = {"type": "AgentReady", "status": "Unknown", "reason": reason}
-    lent = lender(
-        {"phase": phase, "lentSince": "2026-03-02T19:00:00Z", "conditions": [ready]},
-        killIfCommands=["steam"],
-    )
-    assert [each.level for each in check_unconfirmed_agents([lent])] == levels
-
-
 def test_missing_nodes_get_no_all_clear() -> None:
-    assert check_daemon_sets([NETWORK], [], "DaemonSets") == []
+    assert check_daemon_sets([NETWORK], []) == []
 
 
 def test_only_our_pods_on_consenting_nodes_are_named() -> None:
@@ -158,9 +135,9 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
     ]
     (found,) = check_own_pod_placement(pods, [DESK, {"metadata": {"name": "server"}}])
     assert (found.subject, found.remedy) == ("Pod ours/a", "kubectl delete pod a -n ours")
-    assert check_own_pod_placement(pods, [DESK], movable=False)[0].remedy.startswith(
-        "first let another Node take it"
-    )
+    assert check_own_pod_placement(pods, [DESK], [warning("DeploymentUnschedulable", "", "")])[
+        0
+    ].remedy.startswith("first let another Node take it")
 
 
 def test_tolerations_are_advised_only_for_what_pods_need() -> None:
@@ -168,7 +145,7 @@ def test_tolerations_are_advised_only_for_what_pods_need() -> None:
         return changed(NETWORK, {"metadata.name": name, f"{POD}.volumes": [{"hostPath": {"path": path}}]})
 
     paths = {"cni": "/etc/cni/net.d", "csi": "/var/lib/k0s/kubelet/plugins_registry", "logs": "/var/log"}
-    needed, other = check_daemon_sets([mounting(*each) for each in paths.items()], [DESK], "DaemonSets")
+    needed, other = check_daemon_sets([mounting(*each) for each in paths.items()], [DESK])
     assert needed.text.endswith(": kube-system/cni, kube-system/csi")
     assert needed.remedy.startswith("the pods of a host need them")
     assert (other.text.endswith(": kube-system/logs"), other.remedy.startswith("keep them off")) == (
@@ -194,7 +171,7 @@ def test_add_on_that_reboots_is_named_only_where_it_runs(name: str, pulled: str,
         ({}, tainted, False),
         (TOLERANT | required(role("NotIn", "desk")), DESK, False),
     ):
-        (found,) = check_daemon_sets([changed(add_on, changes)], [desk], "DaemonSets")
+        (found,) = check_daemon_sets([changed(add_on, changes)], [desk])
         assert ("reboots a host" in found.text, remedy in found.remedy) == (warns, warns)
         assert "toleration" not in found.remedy
 
@@ -215,6 +192,6 @@ def test_k3s_balancer_gets_a_label_and_no_edit(subtests: pytest.Subtests) -> Non
     for changes, warns in rows:
         with subtests.test(str(changes)):
             balancer = changed(NETWORK, generated | changes)
-            (found,) = check_daemon_sets([balancer], [DESK], "DaemonSets", [lender(nodeTaints=[LENT])])
+            (found,) = check_daemon_sets([balancer], [DESK], [lender(nodeTaints=[LENT])])
             assert found.level is (Level.WARNING if warns else Level.INFO)
             assert found.remedy.endswith(f"{label}=true") is warns

@@ -26,7 +26,7 @@ AT_NIGHT = [*SERVERS, *(node(f"pc-{n}", LENT, role="desk", **LOAN_LABELS) for n 
 def warnings(
     pods: Sequence[Manifest], nodes: Sequence[Manifest] = NODES, machines: Sequence[Manifest] = DESKS
 ) -> list[Remark]:
-    return spread_warnings(find_spreads(pods), nodes, map(read_machine, machines), "spread")
+    return spread_warnings(find_spreads(pods), nodes, map(read_machine, machines))
 
 
 def test_workload_is_named_only_if_pods_stay_pending(subtests: pytest.Subtests) -> None:
@@ -50,7 +50,7 @@ def test_warning_names_workload_node_and_remedy(kind: str, named: str) -> None:
     assert warnings([changed(each, owned) for each in PODS]) == [
         warning(
             "SpreadLeavesPodsPending",
-            "spread",
+            "spread constraints",
             f"{named}: the spread over {HOST} has room for 2 of 3 pods while a taint of 5-Spot "
             "keeps them off pc-7; beyond that, new pods stay Pending",
             "in its topologySpreadConstraints, set nodeTaintsPolicy: Honor, "

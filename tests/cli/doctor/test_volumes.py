@@ -23,7 +23,7 @@ def tied(*terms: dict[str, Any]) -> dict[str, Any]:
 
 def messages(*volumes: dict[str, Any], claims: tuple[dict[str, Any], ...] = ()) -> list[str]:
     found = tied_volumes([changed(VOLUME, each) for each in volumes], NODES, DESKS)
-    return [each.text for each in tied_volume_warnings(found, claims, "volumes")]
+    return [each.text for each in tied_volume_warnings(found, claims)]
 
 
 AT_DESK = tied(on("host", "desk-1"))

@@ -6,9 +6,9 @@ import pytest
 
 from fivespot import show
 from fivespot.cli.shared.views.page import page_of as page_text
-from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.core import simulate
 from fivespot.core.library.fleet import Fleet
+from tests.cli.findings import checked_overview
 from tests.cli.views.screenshot import NOW, bank, page_of
 from tests.support.browser import DOWN, ENTER, ESCAPE, TAB, UP, Browser
 from tests.support.desks import EVENING, WEEK, all_different, desks, nights, reclaimed, stored
@@ -76,7 +76,7 @@ def test_markup_in_a_status_stays_text(browser: Browser, tmp_path: Path) -> None
     text = "</script><!--<em>\"'&amp; {{ 1 }}</em>"
     fleet = Fleet.from_documents(stored([nights(), reclaimed(desks(1)[0], text)]))
     page = tmp_path / "status.html"
-    page.write_text(page_text(of_cluster(fleet, EVENING), None, text), encoding="utf-8")
+    page.write_text(page_text(checked_overview(fleet, EVENING), None, text), encoding="utf-8")
     browser.open(page, EVENING)
     browser.click(".row summary")
     for part in (".dates", ".attention", ".why", ".steps", ".periods"):

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.doctor.rules.plain_nodes import check_unconfirmed_agents
+from fivespot.cli.doctor.rules.plain_nodes import check_closed_agents
 from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.cli.shared.views.rules.overview import of_cluster
 from fivespot.cli.status.screen import StatusScreen
@@ -70,7 +70,7 @@ def test_only_an_agent_without_an_answer_needs_a_person(subtests: pytest.Subtest
             assert counted == expected | alerts
             as_wanted = condition(machine.status.conditions, "AsWanted").status
             assert (as_wanted == "True") is (name in HEALTHY)
-            assert bool(check_unconfirmed_agents([machine])) is name.startswith("kept")
+            assert bool(check_closed_agents([machine])) is name.startswith("kept")
 
 
 def test_keep_that_has_passed_is_no_all_clear() -> None:

@@ -6,7 +6,6 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.telemetry.fleet import FleetGauges
-from fivespot.cli.shared.health.rules.attention import needs_attention
 from fivespot.cli.shared.health.rules.fleet_health import problems
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Condition
@@ -16,6 +15,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import as_wanted, find_troubles
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.public.remarks import Level
+from tests.cli.findings import needs_attention
 from tests.core.decision.machine_gauges import Stopped, gauges
 from tests.model.scenarios import Told
 from tests.model.situations import SITUATIONS
@@ -72,9 +72,7 @@ def test_all_agree_on_every_reason(subtests: pytest.Subtests) -> None:
             doctor = problems([machine], {}, EVENING)
             assert [each.level for each in doctor] == ([LEVELS[severity]] if severity else [])
             assert all(each.remedy.startswith(REASONS[reason].remedy.partition("{")[0]) for each in doctor)
-            # `status` finds a hold in status.reclaim.
-            if reason != "EmergencyReclaimDisabledSchedule":
-                assert [*needs_attention(Fleet.from_documents([SCHEDULE, document]), EVENING)] == doctor
+            assert [*needs_attention(Fleet.from_documents([SCHEDULE, document]), EVENING)] == doctor
 
 
 def test_events_follow_the_severity_with_few_exceptions() -> None:

@@ -288,7 +288,7 @@ async def _use(here: Lab) -> None:
     await _kill_despite_manifest(here, "plain-killed")
     here.delete_machine("plain-left")
     found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
-    await replace_override(here.gateway, found.machines[0].view, Override(active=True))
+    await replace_override(here.gateway, found.machines[0].view, Override(active=True), here.clock.now())
     _add_pod(here, "web-1", "draining")
     _add_pod(here, "web-2", "plain-draining")
     _add_pod(here, "web-3", "plain-visited")

@@ -14,6 +14,7 @@ from fivespot.core.api.kinds import COMPOSITE, MANUAL, Kind
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import CompositeSpec
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.errors import Denial
 from fivespot.core.names import OVERRIDE_OF
 
 KINDS: Final = (COMPOSITE, MANUAL)
@@ -28,11 +29,13 @@ class Undo:
         schedule: the new `spec.schedule` of the machine; None if it stays.
         deletions: the schedules to delete after that.
         problem: why the override cannot be removed, with the remedy; empty if it can.
+        denial: the missing permission, if a schedule could not be read for that.
     """
 
     schedule: ScheduleReference | None = None
     deletions: tuple[tuple[Kind, Metadata], ...] = ()
     problem: str = ""
+    denial: Denial | None = None
 
 
 def override_reference(machine: MachineView) -> ScheduleReference | None:

@@ -23,6 +23,13 @@ class ShippedPolicy(NamedTuple):
     """A key that only the current policy guards. An installed policy without it is outdated."""
 
 
+class StoredPolicies(NamedTuple):
+    """The ValidatingAdmissionPolicies of a cluster, and their bindings."""
+
+    policies: Sequence[Mapping[str, Any]]
+    bindings: Sequence[Mapping[str, Any]]
+
+
 _CONTROLLER: Final = "deploy/controller/admission.yaml"
 MANAGEMENT_CLUSTER_POLICIES: Final = (
     ShippedPolicy("5spot-schedule-group", _CONTROLLER, "only the CRD limits the API group of a schedule"),
@@ -74,6 +81,18 @@ def check_enforcement(
                 warning("PolicyOutdated", subject, message, f"apply {policy.file} of this release")
             )
     return warnings or [info("PoliciesEnforced", subject, f"enforced: {join_first_names(names)}")]
+
+
+def check_policies(
+    stored: StoredPolicies,
+    shipped: Iterable[ShippedPolicy],
+    *,
+    optional: bool = False,
+    subject: str = SUBJECT,
+) -> list[Remark]:
+    """Return the results of `check_enforcement`. An `optional` policy is checked only if it exists."""
+    wanted = partly_installed(shipped, [*stored.policies, *stored.bindings]) if optional else shipped
+    return check_enforcement(wanted, *stored, subject) if wanted else []
 
 
 def partly_installed(

@@ -1,57 +1,55 @@
-"""What needs attention in a fleet from a cluster: the checks of `doctor` that need no other objects."""
+"""What a fleet from a cluster shows without further reads: its unreadable objects, providers and delays."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator
 from datetime import datetime
 
+import attrs
+
 from fivespot.cli.shared.health.rules import checks, fleet_health
-from fivespot.cli.shared.health.rules.groups import commands_per_namespace, limited_statements, sentence
-from fivespot.cli.shared.health.rules.slow_reclaims import slow_reclaims
 from fivespot.core.api import reasons
+from fivespot.core.api.machine_status import reason_of
+from fivespot.core.api.refusals import without_value
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.lending import is_switched_off
-from fivespot.core.decision.observation import MachineView, ProviderView
-from fivespot.core.decision.reclaim.manual import release_command
+from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want.verdict import verdict_of
-from fivespot.core.library.fleet import Fleet
+from fivespot.core.library.fleet import Fleet, Machine, Problem
 from fivespot.core.library.simulation.schedules import simulated_provider_of
-from fivespot.core.library.statements import summarized_message
-from fivespot.core.public.remarks import Level, Remark, by_severity, failure, warning
+from fivespot.core.public.remarks import Level, ObjectKey, Remark, failure, warning
 
 
-def needs_attention(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
-    """Return the problems of a fleet as check results with remedies, failures first.
+def without_refused_value(machine: Machine) -> Machine:
+    """Return the machine without the refused value of its spec, which a status of stored format 11 quotes."""
+    view = machine.view
+    if not view.problems:
+        return machine
+    text = without_value(view.problems[0])
+    conditions = tuple(
+        attrs.evolve(each, message=text) if each.reason == reasons.REFERENCES_INVALID else each
+        for each in view.status.conditions
+    )
+    message = text if reason_of(view.status) == reasons.REFERENCES_INVALID else view.status.message
+    status = attrs.evolve(view.status, conditions=conditions, message=message)
+    return attrs.evolve(machine, view=attrs.evolve(view, status=status))
 
-    No result quotes a refused value, which may be a secret such as a key.
-    """
-    machines = [each.view for each in fleet.machines]
-    needed = _needed_providers(fleet)
-    provider_problems = [
-        each for each in checks.providers(needed, now, by_kind=True) if each.level >= Level.WARNING
-    ]
-    # Report a provider without an answer once, in `provider_problems`, and not again for its machines.
-    covered_codes = _unresolved_reasons(machines) if provider_problems else set()
-    covered_codes.add(fleet_health.HELD)  # `_awaiting_release` reports the holds, with a shorter text
-    results = [
-        *(
-            warning(
-                "ObjectUnreadable",
-                each.object,
-                f"{each.field} cannot be read, so the forecast may be wrong".strip(),
-                each.remedy,
-            )
-            for each in fleet.problems
-        ),
-        *provider_problems,
-        *_invalid_specs(machines),
-        *(
-            each
-            for each in fleet_health.problems(fleet.machines, needed, now, once=True)
-            if each.code not in covered_codes
-        ),
-        *_awaiting_release(machines),
-        *slow_reclaims(machines, now),
-    ]
-    return tuple(by_severity(checks.shortened(results)))
+
+def unreadable_machines(fleet: Fleet) -> Iterator[Remark]:
+    """Yield a failure for each machine that cannot be decoded. The value is left out."""
+    for each in fleet.problems:
+        if each.about and each.about.name:
+            text = f"{each.field} cannot be read, so the controller ignores this machine".strip()
+            yield failure("ObjectUnreadable", each.object, text, each.remedy)
+
+
+def unreadable_kinds(fleet: Fleet) -> Iterator[Remark]:
+    """Yield a warning for each kind of schedule that machines follow, but that the user may not list."""
+    for each in _on_kinds(fleet):
+        text = "could not be checked, and a forecast may be wrong"
+        yield warning("CouldNotCheck", each.object, text, each.remedy, denial=each.denial)
+
+
+def _on_kinds(fleet: Fleet) -> list[Problem]:
+    return [each for each in fleet.problems if each.about and not each.about.name]
 
 
 def holdups(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
@@ -59,7 +57,7 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
 
     `5spot explain` shows these results, because its forecast may then differ from what the cluster does.
     """
-    needed = _needed_providers(fleet)
+    needed = needed_providers(fleet)
     answering_now = {
         (namespace, reference): provider
         for (namespace, reference), provider in needed.items()
@@ -72,50 +70,20 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
     return (*overdue, *(each for each in problems if each.code in lag_codes))
 
 
-def _needed_providers(fleet: Fleet) -> checks.Providers:
-    """Return the providers that machines need, without the kinds that the user may not read."""
+def needed_providers(fleet: Fleet, unserved: Collection[str] = ()) -> checks.Providers:
+    """Return the providers that machines need, without the kinds that the user may not read.
+
+    `unserved` are the kinds that are known to have no CRD.
+    """
     views: dict[object, Known[ProviderView]] = {
         each.key: Present(simulated_provider_of(each).view) for each in fleet.providers
     }
-    # For a provider kind that the user may not list, the fleet has a problem whose `object` is that kind.
-    unreadable = {problem.object for problem in fleet.problems}
+    unreadable = {each.about for each in _on_kinds(fleet)}
     needed: dict[checks.ProviderKey, Known[ProviderView]] = {}
     for machine in fleet.machines:
         reference = machine.view.intent.schedule
-        if reference is None or reference.kind in unreadable or is_switched_off(machine.view):
+        if reference is None or ObjectKey(reference.kind) in unreadable or is_switched_off(machine.view):
             continue
-        needed[machine.namespace, reference] = views.get(machine.provider_key, Absent(live=True))
+        why = reasons.PROVIDER_CRD_NOT_INSTALLED if reference.kind in unserved else reasons.PROVIDER_NOT_FOUND
+        needed[machine.namespace, reference] = views.get(machine.provider_key) or Absent(live=True, why=why)
     return needed
-
-
-def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
-    """Return the machines' reasons for an unresolved provider, if `checks.providers` reports them, too."""
-    verdicts = (each.status.spot_schedule for each in machines)
-    unresolved = {verdict.reason for verdict in verdicts if verdict and not verdict.resolved}
-    # `checks.providers` misses a provider that the user can read but the controller cannot. So the machines
-    # must still report PROVIDER_UNREADABLE.
-    return unresolved - {reasons.PROVIDER_UNREADABLE}
-
-
-def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[Remark]:
-    """Yield a check result for the first invalid field of each machine."""
-    for machine in machines:
-        for problem in machine.problems[:1]:
-            yield failure(
-                reasons.REFERENCES_INVALID,
-                machine.metadata.key,
-                f"{problem.field} is invalid",
-                problem.remedy,
-            )
-
-
-def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Remark]:
-    machine_messages = [
-        summarized_message(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
-        for machine in machines
-        if (hold := fleet_health.awaiting_release(machine))
-    ]
-    for each in limited_statements(machine_messages, fleet_health.HELD):
-        message = sentence(each, glue=" ")
-        fix = commands_per_namespace(each.machines, release_command)
-        yield warning(fleet_health.HELD, "Reclaimed", message, fix, each.machines)

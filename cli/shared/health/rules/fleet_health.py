@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 from typing import Final, NamedTuple
 
+from fivespot.cli.shared.health.rules import checks
 from fivespot.cli.shared.health.rules.checks import Providers, maker_for
 from fivespot.cli.shared.health.rules.groups import commands_per_namespace, limited_statements, sentence
 from fivespot.cli.shared.health.rules.overdue_providers import has_only_overdue_members
@@ -28,7 +29,7 @@ from fivespot.core.library.fleet import Machine
 from fivespot.core.library.linting.embedded import pitfalls
 from fivespot.core.library.linting.startup_taint import startup_taint_pitfalls
 from fivespot.core.library.statements import MachineMessage, Statement, statements, summarized_message
-from fivespot.core.public.remarks import Maker, Remark, failure, warning
+from fivespot.core.public.remarks import Level, Maker, Remark, failure, warning
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.times.instant import add_clamped, format_instant
 
@@ -48,18 +49,20 @@ class _Topic(NamedTuple):
     remedy: str = ""
 
 
-def problems(
-    machines: Iterable[Machine | MachineView], providers: Providers, now: datetime, *, once: bool = False
-) -> list[Remark]:
-    """Return the problems in the machines' statuses and specs. Machines with the same one share a result.
+def problems(machines: Iterable[Machine | MachineView], providers: Providers, now: datetime) -> list[Remark]:
+    """Return the problems in the machines' specs and statuses. Machines with the same one share a result.
 
-    With `once`, a machine does not repeat that its own provider is overdue.
+    A machine does not repeat what `checks.providers` says of its provider.
     """
+    fleet = [each if isinstance(each, Machine) else Machine(view=each) for each in machines]
+    views = [each.view for each in fleet]
+    of_providers = _reasons_of_providers(views, providers, now)
     messages_by_topic: dict[_Topic, dict[str, MachineMessage]] = {}
-    for given in machines:
-        machine = given if isinstance(given, Machine) else Machine(view=given)
+    for machine in fleet:
         key = machine.key
-        for each in _troubles(machine, providers, now, once=once):
+        for each in _troubles(machine, providers, now):
+            if each.reason in of_providers or _has_own_rule(each, machine.view):
+                continue
             topic = _Topic(maker_for(each.severity), each.reason, each.reason)
             messages_by_topic.setdefault(topic, {}).setdefault(
                 key, summarized_message(machine.view, each.reason, each.message)
@@ -68,18 +71,55 @@ def problems(
             topic = _Topic(warning, pitfall.code, pitfall.field, pitfall.remedy)
             message = MachineMessage(key, message=pitfall.text, summary=pitfall.text)
             messages_by_topic.setdefault(topic, {}).setdefault(key, message)
-    results: list[Remark] = []
+    results = [*_invalid_specs(views)]
     for topic, message_by_machine in messages_by_topic.items():
         results += _results_on(topic, list(message_by_machine.values()))
-    return results
+    return [*results, *_awaiting_release(views)]
+
+
+def _reasons_of_providers(
+    machines: Iterable[MachineView], providers: Providers, now: datetime
+) -> set[str | None]:
+    """Return the machines' reasons for an unresolved provider, if `checks.providers` reports them, too."""
+    if all(each.level < Level.WARNING for each in checks.providers(providers, now)):
+        return set()
+    verdicts = (each.status.spot_schedule for each in machines)
+    unresolved = {verdict.reason for verdict in verdicts if verdict and not verdict.resolved}
+    # `checks.providers` misses a provider that the user can read but the controller cannot. So the machines
+    # must still report PROVIDER_UNREADABLE.
+    return unresolved - {reasons.PROVIDER_UNREADABLE}
+
+
+def _invalid_specs(machines: Iterable[MachineView]) -> Iterator[Remark]:
+    """Yield the first invalid field of each machine, without its value, which may be a secret."""
+    for machine in machines:
+        key = machine.metadata.key
+        for problem in machine.problems[:1]:
+            yield failure(reasons.REFERENCES_INVALID, key, f"{problem.field} is invalid", problem.remedy)
+
+
+def _has_own_rule(each: MachineTrouble, machine: MachineView) -> bool:
+    """Whether `_awaiting_release` or `_invalid_specs` judges what this condition reports."""
+    if each.reason == HELD:
+        return reclaimed(machine) is not None
+    return bool(machine.problems) and _cause_of(each, machine) == reasons.REFERENCES_INVALID
+
+
+def _awaiting_release(machines: Iterable[MachineView]) -> Iterator[Remark]:
+    machine_messages = [
+        summarized_message(machine, HELD, f"stays out until it is released: {hold.reason}")
+        for machine in machines
+        if (hold := awaiting_release(machine))
+    ]
+    for each in limited_statements(machine_messages, HELD):
+        fix = commands_per_namespace(each.machines, release_command)
+        yield warning(HELD, "Reclaimed", sentence(each, glue=" "), fix, each.machines)
 
 
 def _results_on(topic: _Topic, machine_messages: list[MachineMessage]) -> Iterator[Remark]:
     reason_or_field = topic.reason_or_field
-    # An example message of a hold would add only the command that releases a single machine.
-    quotes_example = reason_or_field != HELD
     for statement in _statements_on(topic, machine_messages):
-        message = sentence(statement, example=quotes_example)
+        message = sentence(statement)
         fix = topic.remedy or _remedy_with_command(reason_or_field, statement)
         yield topic.maker(topic.code, reason_or_field, message, fix, statement.machines)
 
@@ -115,14 +155,12 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
     return None if hold.ends_by_itself else hold
 
 
-def _troubles(
-    fleet_machine: Machine, providers: Providers, now: datetime, *, once: bool
-) -> Iterator[MachineTrouble]:
+def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
     """Yield what needs a person in a machine's status, and what an outdated status does not show yet."""
     machine = fleet_machine.view
     context = _reconcile_context(fleet_machine, providers, now)
     stored_troubles = _first_trouble_per_reason(machine, now)
-    if has_only_overdue_members(context.verdict) or (once and missed_change(context.verdict, now)):
+    if has_only_overdue_members(context.verdict) or missed_change(context.verdict, now):
         # `checks.providers` names the overdue provider.
         stored_troubles = [
             each for each in stored_troubles if not _is_effect_of_overdue_provider(each, machine)
@@ -131,9 +169,7 @@ def _troubles(
     if is_spec_newer_than_status:
         yield from _troubles_after_spec_edit(context, stored_troubles)
     else:
-        # A hold that ends by itself needs no person.
-        hold_ends_by_itself = reclaimed(machine) and not awaiting_release(machine)
-        yield from (each for each in stored_troubles if not (each.reason == HELD and hold_ends_by_itself))
+        yield from stored_troubles
         if change := _unhandled_change(context):
             yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
     yield from _unreported_overdue_return(machine, context)
@@ -142,8 +178,12 @@ def _troubles(
         yield trouble(reasons.PAUSED, f"{paused(fleet_machine.paused_by)}, so it neither joins nor leaves")
 
 
+def _cause_of(each: MachineTrouble, machine: MachineView) -> str:
+    return reason_of(machine.status) if each.reason == reasons.STALLED else each.reason
+
+
 def _is_effect_of_overdue_provider(each: MachineTrouble, machine: MachineView) -> bool:
-    reason = reason_of(machine.status) if each.reason == reasons.STALLED else each.reason
+    reason = _cause_of(each, machine)
     return reason in (reasons.PROVIDER_STALE, reasons.PROVIDER_NOT_READY, reasons.STATUS_ACTIVE_MISSING)
 
 
@@ -243,11 +283,8 @@ def _was_target_up(context: ReconcileContext) -> bool:
 def _remedy_with_command(reason: str, statement: Statement) -> str:
     """Return the remedy for a reason, followed by a `kubectl describe` command where that shows more."""
     machines = statement.machines
-    is_hold = reason == HELD
-    fix = commands_per_namespace(machines, release_command) if is_hold else reasons.row_of(reason).remedy
-    conditions_lack_details = reason in _WITHOUT_DETAILS
-    is_hold_on_several_machines = is_hold and len(machines) > 1
-    if conditions_lack_details or is_hold_on_several_machines:
+    fix = reasons.row_of(reason).remedy
+    if reason in _WITHOUT_DETAILS:
         return fix
     describe = commands_per_namespace(machines, _describe_command)
     if statement.is_quote:  # `doctor` already prints the exact message of each machine

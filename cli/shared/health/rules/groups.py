@@ -26,12 +26,12 @@ def limited_statements(remarks: Sequence[MachineMessage], reason: str) -> list[S
     return [*found[: _MAX_RESULTS - 1], Statement(meaning_of(reason), rest)]
 
 
-def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) -> str:
+def sentence(statement: Statement, *, glue: str = ": ") -> str:
     """Return the message of a check result for machines with the same trouble, with some of their names.
 
     If all machines have the same message, it is quoted once. Otherwise the result has their count and a
-    summary. `example` adds the first machine's message to that, unless the machines' causes differ. `glue`
-    is the text between a machine's name and its message.
+    summary, and the first machine's message unless the machines' causes differ. `glue` is the text
+    between a machine's name and its message.
     """
     first, *others = statement.messages
     if statement.is_quote:
@@ -44,7 +44,7 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
     causes_differ = any(each.summary != statement.text for each in statement.messages)
     if causes_differ:
         return f"{text}; their causes differ"
-    return f"{text}. For example, {first.machine}{glue}{first.message}" if example else text
+    return f"{text}. For example, {first.machine}{glue}{first.message}"
 
 
 def commands_per_namespace(machines: Sequence[str], command: Callable[..., str]) -> str:

@@ -20,8 +20,5 @@ class Obstacles:
 
     @property
     def unchecked(self) -> tuple[Remark, ...]:
-        """The checks that could not be made. If there are any, `5spot status` does not say all is well."""
-        # Unreadable Nodes count only if no controller leads. A leader reports a Node that it cannot read as a
-        # fault of the machine, with more detail.
-        nodes = self.outages.unread_nodes if self.outages.no_leader else ()
-        return (*self.unread, *self.outages.unchecked, *nodes)
+        """The checks that could not be made."""
+        return (*self.unread, *self.outages.unchecked, *self.outages.unread_without_leader)

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.cli.shared.health.rules.leaders import OLD_LEASE_REMEDY, Lease
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import COMPOSITE
@@ -22,13 +23,12 @@ from fivespot.core.decision.want.messages import provider_commands
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
 from fivespot.core.provider.kinds import PROVIDER_KIND_BY_NAME, PROVIDER_KINDS
-from fivespot.core.public.remarks import Level, Remark, warning
+from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.times.instant import format_instant
 
 GIVE_BACK_BY_HAND_REMEDY: Final = (
     "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
 )
-_OLD_LEASE_REMEDY: Final = "if it runs with --no-leader-elect, delete this Lease"
 _OLD_PROVIDER_LEASE: Final = "if it runs with --no-leader-elect or another Lease, delete this one"
 
 
@@ -104,9 +104,14 @@ class Outages:
         return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
 
     @property
+    def unread_without_leader(self) -> tuple[Remark, ...]:
+        """`unread_nodes`, unless a controller leads: it reports such a Node in more detail."""
+        return self.unread_nodes if self.no_leader else ()
+
+    @property
     def stopped(self) -> list[Remark]:
         """A warning for each stopped controller or provider, with the remedy for a command that it delays."""
-        start_controller = f"start the controller; {_OLD_LEASE_REMEDY}; {GIVE_BACK_BY_HAND_REMEDY}"
+        start_controller = f"start the controller; {OLD_LEASE_REMEDY}; {GIVE_BACK_BY_HAND_REMEDY}"
         start_provider = f"start the provider; {_OLD_PROVIDER_LEASE}"
         return [
             *(attrs.evolve(each, remedy=start_controller) for each in self.no_leader),
@@ -179,37 +184,6 @@ def why_pods_stay(machine: MachineView) -> str:
     return outage.why if may_have_pods else ""
 
 
-def missing_leader(leases: Sequence[Remark]) -> tuple[Remark, ...]:
-    """Return a warning for each of the controller's Leases if none of them has a leader; else nothing.
-
-    `leases` has the check result of the Lease in each namespace.
-    """
-    if any(each.level is Level.INFO for each in leases):
-        return ()
-    effect = "without a leader, no machine joins or leaves"
-    return tuple(
-        warning(it.code, it.subject, f"{it.text}; {effect}", f"{it.remedy}; {_OLD_LEASE_REMEDY}")
-        for it in leases
-    )
-
-
-def no_lease(name: str) -> Remark:
-    """Return the warning that the controller's Lease does not exist, so that the leader is unknown.
-
-    This is no failure: a controller without leader election has no Lease.
-    """
-    fix = (
-        "unless the controller runs with --no-leader-elect, start it, "
-        "or name its Lease with --lease-name and --lease-namespace"
-    )
-    return warning(
-        "LeaseNotFound",
-        f"leader (Lease {name})",
-        "the Lease does not exist, so no controller may be running",
-        fix,
-    )
-
-
 def provider_of(machine: MachineView) -> str:
     """Return the name of our provider for the machine's schedule; empty for a kind of a third party."""
     reference = machine.intent.schedule
@@ -220,24 +194,23 @@ def provider_of(machine: MachineView) -> str:
     )
 
 
-def stopped_providers(
-    leases: Sequence[tuple[str, Remark]], machines: Sequence[MachineView]
-) -> Iterator[Remark]:
+def stopped_providers(leases: Sequence[Lease], machines: Sequence[MachineView]) -> Iterator[Remark]:
     """Yield a warning for each provider Lease without a leader, if a machine needs that provider.
 
     There is no warning if the provider runs under another Lease.
 
-    `leases` has the name and the check result of each Lease. A provider that never had a Lease gets no
-    warning here: either it runs without an election, or it has never run and its schedules have no answer.
+    A provider that never had a Lease gets no warning here: either it runs without an election, or it has
+    never run and its schedules have no answer.
     """
-    leases_with_leader = [lease for lease, result in leases if result.level is Level.INFO]
+    leases_with_leader = [lease.name for lease in leases if lease.has_leader]
     stopped = {
         kind.name
         for kind in PROVIDER_KINDS
         if not any(_lease_covers(lease, kind.name) for lease in leases_with_leader)
     }
-    for lease, result in leases:
-        affected = _providers_affected(lease, stopped)
+    for lease in leases:
+        result = lease.checked("provider")
+        affected = _providers_affected(lease.name, stopped)
         if stalled := [each for each in machines if provider_of(each) in affected]:
             message = f"{result.text}; without a provider, no window opens or closes"
             kinds = {each.intent.schedule.kind for each in stalled if each.intent.schedule}

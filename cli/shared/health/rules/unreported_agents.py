@@ -10,7 +10,7 @@ from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol import keys
-from fivespot.core.public.remarks import Remark, note
+from fivespot.core.public.remarks import Remark, note, warning
 from fivespot.core.texts.phrases import join_first_names
 
 FIX: Final = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
@@ -48,12 +48,17 @@ def _effect(machines: Iterable[MachineView]) -> str:
 
 
 def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[Remark]:
-    """Return one note for the Nodes without any heartbeat. `nodes` is None if they cannot be read."""
-    if nodes is None:
+    """Return one remark for the Nodes without any heartbeat: a warning if such a Node is open, else a note.
+
+    `nodes` are those of this cluster; None if they cannot be read. Without the Nodes, it is always a note.
+    """
+    report = note
+    if nodes is None or not all(each.intent.in_own_cluster for each in due):
         text = unconfirmed_text(due)
     else:
         silent = {name for name, node in nodes.items() if keys.HEARTBEAT.value_on(node) is None}
         due = [each for each in due if each.intent.node_name in silent]
         text = f"none has reported from {join_first_names(silent)} yet, so {_effect(due)}"
+        report = warning if any(map(awaits_agent, due)) else note
     machines = tuple(each.metadata.key for each in due)
-    return [note("AgentUnconfirmed", "node agent", text, FIX, machines)] if due else []
+    return [report("AgentUnconfirmed", "node agent", text, FIX, machines)] if due else []

@@ -6,7 +6,7 @@ deploy/roles has their rules. Each role has all permissions of the roles before 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final
 
-from fivespot.core.kubernetes.rbac import Denial
+from fivespot.core.errors import Denial
 
 BORROWER: Final = "5spot-borrower"
 VIEWER: Final = "5spot-viewer"
@@ -57,6 +57,17 @@ def role_notes(
     return [f"`5spot {command}` {need}; see docs/roles.md" for need in sorted(needs)]
 
 
+def allows(role: Mapping[str, Any], denial: Denial) -> bool:
+    """Whether a rule of one of our roles covers the request. They have no `*` for verbs and groups."""
+    return any(
+        denial.verb in rule["verbs"]
+        and denial.group in rule["apiGroups"]
+        and (denial.resource in rule["resources"] or "*" in rule["resources"])
+        and ("resourceNames" not in rule or denial.name in rule["resourceNames"])
+        for rule in role["rules"]
+    )
+
+
 def _need(command: str, denial: Denial, manifests: Sequence[Mapping[str, Any]], *, aborted: bool) -> str:
     of_command = ROLE_OF_COMMAND[command]
     if of_command is None:
@@ -64,7 +75,7 @@ def _need(command: str, denial: Denial, manifests: Sequence[Mapping[str, Any]], 
     purpose = f"to {denial.verb} {denial.resource}"
     if denial.resource == "leases":
         purpose = "to check for an outage"
-    allowing = [each["metadata"]["name"] for each in manifests if denial.is_allowed_by(each)]
+    allowing = [each["metadata"]["name"] for each in manifests if allows(each, denial)]
     if not allowing:
         return f"needs an administrator {purpose}"
     role = min(allowing, key=ROLES.index)

@@ -8,11 +8,6 @@ from typing import Final
 
 import attrs
 
-from fivespot.cli.shared.health.rules.attention import needs_attention
-from fivespot.cli.shared.health.rules.checks import shortened
-from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
-from fivespot.cli.shared.health.rules.lost_windows import lost_windows
-from fivespot.cli.shared.health.rules.obstacles import Obstacles
 from fivespot.cli.shared.views.rules.activity import JOINING_OR_LENT, Activity, activity_of
 from fivespot.cli.shared.views.rules.caveats import forecast_caveats
 from fivespot.cli.shared.views.rules.timelines import Timeline, timelines
@@ -28,6 +23,8 @@ from fivespot.core.library.statements import grouped, statements, summarized_mes
 from fivespot.core.public.remarks import Level, Remark, by_severity
 
 FORECAST: Final = timedelta(days=7)
+_UNKNOWN_CODES: Final = ("CouldNotCheck", "LeaseNotFound", "AgentUnconfirmed")
+"""Findings that show no problem, but forbid saying that all is well."""
 _AT_REST: Final = (Activity.LENT, Activity.NOT_LENT)
 
 
@@ -157,15 +154,13 @@ def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]
             yield from ((key, (phase, reason, paused_by, statement.text)) for key in statement.machines)
 
 
-def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:
-    """Return the overview of a live cluster: the present from the statuses, and a forecast from there."""
-    obstacles = obstacles or Obstacles()
-    fleet = fleet.with_pauses(obstacles.pauses)
+def of_cluster(fleet: Fleet, now: datetime, findings: Sequence[Remark] = ()) -> Overview:
+    """Return the overview of a live cluster: the present from the statuses, and a forecast from there.
+
+    `findings` are the results of its checks. Those that have passed are left out.
+    """
     statuses = (each.view.status for each in fleet.machines)
-    lost = lost_windows((each.view for each in fleet.machines), now)
-    linted = list(shortened(lint_warnings(fleet, now)))
-    urgent = (each for each in linted if each.level is not Level.NOTE)
-    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *urgent, *lost)
+    known = [each for each in findings if each.code not in _UNKNOWN_CODES]
     run = simulate(read_by(fleet, now), start=now, end=now + FORECAST)
     unwatched = {each.key for each in fleet.machines if is_unwatched(each.view)}
     causes = dict(_reported_causes(fleet))
@@ -178,8 +173,8 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
         groups=tuple(without_lent_time(timelines(run, causes), unwatched)),
-        attention=tuple(by_severity(findings)),
-        unchecked=obstacles.unchecked,
-        notes=tuple(each for each in linted if each.level is Level.NOTE),
+        attention=tuple(by_severity(each for each in known if each.level >= Level.WARNING)),
+        unchecked=tuple(each for each in findings if each.code in _UNKNOWN_CODES),
+        notes=tuple(each for each in known if each.level is Level.NOTE),
         warnings=(*forecast_caveats(run), *unwatched_caveats(unwatched)),
     )

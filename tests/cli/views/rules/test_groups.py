@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from fivespot.cli.shared.health.rules.attention import needs_attention
 from fivespot.cli.shared.health.rules.fleet_health import HELD, problems
 from fivespot.cli.shared.views.rules.overview import of_cluster, of_run
 from fivespot.core.api import reasons
@@ -17,6 +16,7 @@ from fivespot.core.library.simulation.run import simulate
 from fivespot.core.library.simulation.script.reading import read_script
 from fivespot.core.library.statements import statements, summarized_message
 from fivespot.core.public.remarks import Remark
+from tests.cli.findings import needs_attention
 from tests.support.builders import changed, scheduled_machine
 from tests.support.desks import EVENING, WEEK, desks, nights, reclaimed, stored
 from tests.support.sizes import seeds, sized

@@ -5,15 +5,16 @@ from datetime import timedelta
 import pytest
 
 from fivespot.cli.shared.views.rules.activity import Activity, activity_of
-from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
+from fivespot.cli.shared.views.rules.overview import Overview
 from fivespot.core import Fleet
 from fivespot.core.decision.phase import Phase
+from tests.cli.findings import checked_overview
 from tests.support import builders
 from tests.support.desks import EVENING, desks, nights, reclaimed, stored
 
 
 def overview_of(*documents: builders.Manifest) -> Overview:
-    return of_cluster(Fleet.from_documents(stored([nights(), *documents])), EVENING)
+    return checked_overview(Fleet.from_documents(stored([nights(), *documents])), EVENING)
 
 
 def test_each_phase_has_an_activity() -> None:
@@ -27,9 +28,12 @@ def test_reclaims_for_different_reasons_are_not_merged() -> None:
 
 def test_totals_are_those_of_the_statuses_not_of_the_forecast() -> None:
     fleet = Fleet.from_documents([*stored([nights(), *desks(2)]), *desks(1, "new")])
-    noon = of_cluster(fleet, EVENING + timedelta(hours=17))
+    noon = checked_overview(fleet, EVENING + timedelta(hours=17))
     assert noon.totals == {Activity.LENT: 2, Activity.UNKNOWN: 1}
-    assert "should have changed at 2026-03-03T06:30:00Z" in noon.attention[0].text
+    assert (noon.attention[0].code, "2026-03-03T06:30:00Z" in noon.attention[0].text) == (
+        "ProviderOverdue",
+        True,
+    )
 
 
 @pytest.mark.quick(0)

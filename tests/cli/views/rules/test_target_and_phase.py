@@ -5,11 +5,11 @@ from datetime import timedelta
 import pytest
 
 from fivespot.cli.diff.rules.difference import compare
-from fivespot.cli.shared.health.rules.attention import holdups, needs_attention
-from fivespot.cli.shared.views.rules.overview import of_cluster
+from fivespot.cli.shared.health.rules.attention import holdups
 from fivespot.core import Fleet
 from fivespot.core.names import CAPI_PAUSED_ANNOTATION, OVERRIDE
 from fivespot.core.times.instant import format_instant
+from tests.cli.findings import checked_overview, needs_attention
 from tests.support.builders import Manifest, changed
 from tests.support.desks import EVENING, WEEK, desks, nights, stored
 
@@ -88,7 +88,7 @@ def test_paused_machine_is_not_promised_to_leave(by: str) -> None:
         Fleet.from_documents([schedule, changed(desk, changes | edit), *others])
         for edit in ({}, {"spec.enabled": False}, {"spec.killSwitch": True})
     )
-    overview = of_cluster(old, EVENING)
+    overview = checked_overview(old, EVENING)
     assert [(each.code, by in each.text) for each in overview.attention] == [("Paused", True)]
     assert not list(overview.next_changes())
     found = compare(old, new, EVENING, EVENING + WEEK)
