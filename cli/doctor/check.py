@@ -1,13 +1,14 @@
 """A row of the table of checks, and the one loop that runs rows."""
 
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, StrEnum, auto
 from typing import Any
 
 import attrs
 
-from fivespot.adapters.kube.client.errors import Forbidden
+from fivespot.adapters.kube.client.errors import Forbidden, NotFound
+from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.cli.doctor.site import Site
 from fivespot.cli.shared.health.unchecked import could_not_check, not_checked
 from fivespot.core.errors import FivespotError
@@ -43,7 +44,8 @@ class Check:
     """One check.
 
     Attributes:
-        subject: names the check if a read fails. `{lease}` stands for the controller's Lease.
+        subject: names the check if a read fails; rows with one subject share that warning.
+            `{lease}` stands for the controller's Lease.
         rule: a pure function that returns remarks. It gets the result of each of `reads`, in their order.
         when: whether the check applies. If not, nothing is read.
         in_doctor, in_status: the commands that show it.
@@ -74,6 +76,18 @@ async def run_checks(checks: Iterable[Check], site: Site) -> list[Remark]:
                 unread.add(check.subject)
                 results.append(remark)
     return results
+
+
+def listed(resource: Resource) -> Read:
+    """Return the read of a kind's objects in all namespaces. A kind that the cluster lacks has none."""
+
+    async def objects(site: Site) -> Sequence[Object]:
+        try:
+            return (await site.connection.listed(resource)).items
+        except NotFound:
+            return ()
+
+    return objects
 
 
 def optional(read: Read) -> Read:

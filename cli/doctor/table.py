@@ -1,7 +1,7 @@
 """All checks of `doctor` and `status`, in the order of their reports.
 
 A check is a pure function and a row of `CHECKS`; `Check` describes the row. Write a short function here, and
-a long one in `rules/`. It gets values from `reads/`, where `nodes.listed` reads any kind.
+a long one in `rules/`. It gets the values of `reads/`, or the objects of any kind from `listed`.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.adapters.kube.client.resources import DAEMON_SETS, NODES, PERSISTENT_VOLUMES, Object
-from fivespot.cli.doctor.check import Check, IfDenied, Section, optional
+from fivespot.cli.doctor.check import Check, IfDenied, Section, listed, optional
 from fivespot.cli.doctor.reads import access, cluster_api, fleet, installation, nodes
 from fivespot.cli.doctor.rules import (
     authorization,
@@ -28,7 +28,7 @@ from fivespot.cli.shared.health.rules.attention import unreadable_kinds, unreada
 from fivespot.cli.shared.health.rules.lost_windows import lost_windows
 from fivespot.cli.shared.health.rules.outages import Outages, stopped_providers
 from fivespot.cli.shared.health.rules.slow_reclaims import slow_reclaims
-from fivespot.cli.shared.health.rules.tainted_nodes import taint_remarks, taints_of_machines
+from fivespot.cli.shared.health.rules.tainted_nodes import taint_remarks, taints_of_machines, without_reported
 from fivespot.cli.shared.health.rules.unreported_agents import unreported_agents
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
@@ -100,8 +100,8 @@ def _agent_policy(stored: admission.StoredPolicies, is_optional: bool) -> list[R
     return admission.check_policies(stored, admission.CHILD_CLUSTER_POLICIES, optional=is_optional)
 
 
-def _foreign_taints(machines: Iterable[MachineView], views: Mapping[str, NodeView]) -> list[Remark]:
-    return taint_remarks(taints_of_machines(machines, views))
+def _foreign_taints(machines: Sequence[MachineView], views: Mapping[str, NodeView]) -> list[Remark]:
+    return taint_remarks(without_reported(taints_of_machines(machines, views), machines))
 
 
 def _grace_policy(stored: admission.StoredPolicies) -> list[Remark]:
@@ -126,7 +126,7 @@ def _nodes_without_machine(opted_in: Iterable[NodeView], machines: Iterable[Mach
     return plain_nodes.check_nodes_without_machine(opted_in, {each.intent.node_name for each in machines})
 
 
-_ALL_NODES: Final = nodes.listed(NODES)
+_ALL_NODES: Final = listed(NODES)
 
 CHECKS: Final = (
     Check(Section.MANAGEMENT, "CRDs", _own_kinds, (fleet.own_kinds, fleet.in_service)),
@@ -300,7 +300,7 @@ CHECKS: Final = (
         Section.NODES,
         plain_nodes.DAEMON_SETS,
         plain_nodes.check_daemon_sets,
-        (nodes.listed(DAEMON_SETS), nodes.plain, nodes.lenders),
+        (listed(DAEMON_SETS), nodes.plain, nodes.lenders),
         when=nodes.plain_names,
     ),
     Check(
@@ -308,9 +308,9 @@ CHECKS: Final = (
         volumes.SUBJECT,
         volumes.check_volumes,
         (
-            nodes.listed(PERSISTENT_VOLUMES),
+            listed(PERSISTENT_VOLUMES),
             _ALL_NODES,
-            optional(nodes.listed(nodes.CLAIMS)),
+            optional(listed(nodes.CLAIMS)),
             nodes.plain_names,
         ),
         when=nodes.plain_names,

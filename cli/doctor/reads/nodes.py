@@ -6,7 +6,6 @@ from typing import Final
 
 from fivespot.adapters.kube.client.errors import AlreadyExists, ApiError, Forbidden, Invalid, NotFound
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS, DAEMON_SETS, NODES, PODS, Object, Resource
-from fivespot.cli.doctor.check import Read
 from fivespot.cli.doctor.reads import installation
 from fivespot.cli.doctor.reads.access import access_to_nodes
 from fivespot.cli.doctor.rules import plain_nodes, spread
@@ -21,15 +20,6 @@ from fivespot.core.kubernetes.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT_LABEL, FIELD_MANAGER, POOL_CONFIG_MAP, SYSTEM_NAMESPACE
 
 CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", namespaced=True)
-
-
-def listed(resource: Resource) -> Read:
-    """Return the read of all objects of a kind, in all namespaces."""
-
-    async def read(site: Site) -> Sequence[Object]:
-        return (await site.connection.listed(resource)).items
-
-    return read
 
 
 def lenders(site: Site) -> Sequence[MachineView]:

@@ -1,12 +1,19 @@
 """The table of checks, and what `doctor` and `status` make of it."""
 
+import asyncio
 import inspect
+import os
 from datetime import UTC, datetime
 
 import pytest
 
+from fivespot.adapters.kube.client.resources import Resource
+from fivespot.cli.doctor.check import Check, Section, listed, run_checks
+from fivespot.cli.doctor.site import Site
 from fivespot.cli.doctor.table import CHECKS
-from fivespot.core.public.remarks import Level
+from fivespot.cli.shared.options.cluster import ClusterAccess
+from fivespot.core.library.fleet import Fleet
+from fivespot.core.public.remarks import Level, info
 from tests.cli.running import run
 from tests.support import builders
 from tests.support.desks import desks, nights, reclaimed, serving, stored
@@ -32,6 +39,20 @@ def test_each_rule_is_pure_and_takes_its_reads(subtests):
         with subtests.test(check.subject):
             assert not inspect.iscoroutinefunction(check.rule)
             inspect.signature(check.rule).bind(*check.reads)
+
+
+@pytest.mark.usefixtures("server")
+def test_kind_that_the_cluster_lacks_has_no_objects():
+    quotas = listed(Resource("", "v1", "resourcequotas", "ResourceQuota", namespaced=True))
+    row = Check(Section.MACHINES, "quotas", lambda found: [info("Counted", "", str(len(found)))], (quotas,))
+
+    async def results():
+        async with ClusterAccess(os.environ["FIVESPOT_KUBECONFIG"]).open() as connection:
+            return await run_checks(
+                [row], Site(connection=connection, now=NOW, fleet=Fleet(), for_doctor=True)
+            )
+
+    assert asyncio.run(results()) == [info("Counted", "", "0")]
 
 
 @pytest.mark.usefixtures("server")
