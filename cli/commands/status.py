@@ -20,7 +20,7 @@ from fivespot.cli.shared.remark_log import RemarkLog
 from fivespot.cli.shared.views.rules.overview import Overview, of_cluster
 from fivespot.cli.status.screen import StatusScreen
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.errors import FivespotError
+from fivespot.core.errors import FivespotError, denial_of
 from fivespot.core.library.selection import Selection
 from fivespot.core.public.remarks import info
 from fivespot.core.texts.phrases import join_first_names
@@ -116,4 +116,5 @@ async def _refresh_forever(
             screen.show(await read(), log.remarks)
             refresh_seconds = time.monotonic() - started_at
         except FivespotError as error:
+            log.add_denials([denial_of(error)])
             screen.show_failure(str(error))

@@ -7,16 +7,12 @@ from functools import cached_property
 import attrs
 
 from fivespot.cli.shared.connection import Connection
-from fivespot.cli.shared.fleets.in_cluster import (
-    StoredProviders,
-    provider_scopes,
-    read_machines,
-    read_providers,
-)
+from fivespot.cli.shared.fleets.in_cluster import provider_scopes, read_machines, read_providers
 from fivespot.cli.shared.health.obstacles import read_pauses
-from fivespot.cli.shared.health.rules.attention import needed_providers, without_refused_value
+from fivespot.cli.shared.health.rules.attention import needed_providers
 from fivespot.cli.shared.health.rules.checks import Providers
 from fivespot.cli.shared.health.rules.lint_warnings import lint_warnings
+from fivespot.cli.shared.health.rules.refused_values import without_refused_values
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.observation import MachineView
@@ -74,16 +70,12 @@ class Site:
     @cached_property
     def providers(self) -> Providers:
         """The providers that machines need, as far as they could be read."""
-        return {} if self.providers_error else needed_providers(self.fleet, self.unserved)
+        return needed_providers(self.fleet, self.unserved)
 
     @cached_property
     def linted(self) -> list[Remark]:
         """The warnings of `lint` about machines and schedules."""
-        return (
-            []
-            if self.providers_error
-            else [*lint_warnings(self.fleet, self.now, has_all_machines=self.for_doctor)]
-        )
+        return [*lint_warnings(self.fleet, self.now, has_all_machines=self.for_doctor)]
 
 
 async def read_site(
@@ -92,30 +84,25 @@ async def read_site(
     """Read the fleet of the management cluster. Only `doctor` goes on if that fails."""
     gateway = connection.gateway
     fleet = Fleet()
-    providers = StoredProviders()
-    machines_error = providers_error = None
+    machines_error = None
     try:
         fleet = await read_machines(gateway, selection, allowed)
     except FivespotError as error:
         if not for_doctor:
             raise
         machines_error = error
-    fleet = attrs.evolve(fleet, machines=map(without_refused_value, fleet.machines))
-    try:
-        providers = await read_providers(
-            gateway, fleet.machines, provider_scopes(selection, fleet, gateway.namespace)
-        )
-    except FivespotError as error:
-        if not for_doctor:
-            raise
-        providers_error = error
+    providers = await read_providers(
+        gateway, fleet.machines, provider_scopes(selection, fleet, gateway.namespace)
+    )
+    if providers.error and not for_doctor:
+        raise providers.error
     pauses, unread_pauses = await read_pauses(connection, fleet.machines, list_all=for_doctor)
     return Site(
         connection=connection,
         now=await connection.now(),
-        fleet=providers.added_to(fleet).with_pauses(pauses),
+        fleet=without_refused_values(providers.added_to(fleet)).with_pauses(pauses),
         machines_error=machines_error,
-        providers_error=providers_error,
+        providers_error=providers.error,
         unserved=frozenset(providers.unserved),
         unread_pauses=unread_pauses,
         allowed=allowed,

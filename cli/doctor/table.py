@@ -30,7 +30,7 @@ from fivespot.cli.shared.health.rules.outages import Outages, stopped_providers
 from fivespot.cli.shared.health.rules.slow_reclaims import slow_reclaims
 from fivespot.cli.shared.health.rules.tainted_nodes import taint_remarks, taints_of_machines, without_reported
 from fivespot.cli.shared.health.rules.unreported_agents import unreported_agents
-from fivespot.core.api.kinds import SCHEDULED_MACHINE
+from fivespot.core.api.kinds import KINDS, SCHEDULED_MACHINE
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView
 from fivespot.core.library.fleet import Fleet
 from fivespot.core.names import PROVIDER_LEASE
@@ -38,9 +38,9 @@ from fivespot.core.public.remarks import Remark, info
 from fivespot.core.texts.phrases import count_with_noun
 
 
-def _own_kinds(stored: Iterable[checks.StoredKind], in_service: Iterable[MachineView]) -> Iterator[Remark]:
+def _own_kind(stored: checks.StoredKind, in_service: Iterable[MachineView]) -> Iterator[Remark]:
     needed = {SCHEDULED_MACHINE.name, *(it.intent.schedule.kind for it in in_service if it.intent.schedule)}
-    return (each.checked(needed=each.kind.name in needed) for each in stored)
+    yield stored.checked(needed=stored.kind.name in needed)
 
 
 def _sandbox() -> Iterator[Remark]:
@@ -104,7 +104,9 @@ def _foreign_taints(machines: Sequence[MachineView], views: Mapping[str, NodeVie
     return taint_remarks(without_reported(taints_of_machines(machines, views), machines))
 
 
-def _grace_policy(stored: admission.StoredPolicies) -> list[Remark]:
+def _grace_policy(stored: admission.StoredPolicies | None) -> list[Remark]:
+    if stored is None:  # The policy is optional.
+        return []
     return admission.check_policies(
         stored, [admission.GRACE_POLICY], optional=True, subject=grace_periods.SUBJECT
     )
@@ -129,7 +131,10 @@ def _nodes_without_machine(opted_in: Iterable[NodeView], machines: Iterable[Mach
 _ALL_NODES: Final = listed(NODES)
 
 CHECKS: Final = (
-    Check(Section.MANAGEMENT, "CRDs", _own_kinds, (fleet.own_kinds, fleet.in_service)),
+    *(
+        Check(Section.MANAGEMENT, it.name, _own_kind, (fleet.own_kind(it.name), fleet.in_service))
+        for it in KINDS
+    ),
     Check(Section.MANAGEMENT, "controllers", _sandbox, when=lambda site: site.is_sandbox),
     Check(
         Section.MANAGEMENT,
@@ -319,9 +324,8 @@ CHECKS: Final = (
         Section.NODES,
         grace_periods.SUBJECT,
         _grace_policy,
-        (installation.policies,),
-        when=lambda site: site.lenders and not site.is_sandbox,
-        if_denied=IfDenied.NOTHING,
+        (optional(installation.policies),),
+        when=nodes.lenders,
     ),
     Check(
         Section.NODES,

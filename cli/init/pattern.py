@@ -46,6 +46,13 @@ def fleet_pattern(options: InitOptions) -> tuple[FleetPattern, list[Remark]]:
     pattern, remarks = (
         (default_pattern(options.cluster_name), []) if path is None else _file_pattern(options, path)
     )
+    with explained_by(remarks):
+        pattern, more = _with_options(options, pattern)
+    return pattern, [*remarks, *more]
+
+
+def _with_options(options: InitOptions, pattern: FleetPattern) -> tuple[FleetPattern, list[Remark]]:
+    remarks = []
     require_one_way_of_lending(options, pattern)
     pattern = attrs.evolve(
         pattern,
@@ -150,7 +157,8 @@ def pattern_for_hosts(
         remarks.append(note("PatternMachinesDiffer", "", f"{text}; the copies follow {pattern.identity[0]}"))
     machine = with_shared_programs(pattern.machine, pattern.others)
     if options.programs:
-        machine, on_programs = _with_programs(machine, options)
+        with explained_by(remarks):
+            machine, on_programs = _with_programs(machine, options)
         remarks += on_programs
     return attrs.evolve(pattern, machine=machine), remarks
 

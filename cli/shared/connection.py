@@ -12,8 +12,6 @@ from typing import Any, Final, NamedTuple, Self
 from urllib.parse import urlsplit
 lazy import asyncio
 
-import attrs
-
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE, SYSTEM_NAMESPACE
 from fivespot.core.times.instant import parse_instant
@@ -39,19 +37,22 @@ class LeaseName(NamedTuple):
         return f"{self.namespace}/{self.name}"
 
 
-@attrs.define(eq=False)
 class Connection:
     """The connection to one cluster. Leaving its block drops what it has read, and closes its children.
 
-    `allow_local` accepts child clusters on loopback and link-local addresses.
+    `allow_local` accepts child clusters on loopback and link-local addresses. This is no attrs class, because
+    its annotations would import the client, which commands do not need for files.
     """
 
-    gateway: Gateway
-    lease: LeaseName = LeaseName()
-    allow_local: bool = False
-    _results: dict[Hashable, Any] = attrs.field(factory=dict, init=False)
-    _locks: dict[Hashable, asyncio.Lock] = attrs.field(factory=dict, init=False)
-    _children: contextlib.AsyncExitStack = attrs.field(factory=contextlib.AsyncExitStack, init=False)
+    def __init__(
+        self, gateway: Gateway, lease: LeaseName | None = None, *, allow_local: bool = False
+    ) -> None:
+        self.gateway = gateway
+        self.lease = lease or LeaseName()
+        self._allow_local = allow_local
+        self._results: dict[Hashable, Any] = {}
+        self._locks: dict[Hashable, asyncio.Lock] = {}
+        self._children = contextlib.AsyncExitStack()
 
     async def __aenter__(self) -> Self:
         return self
@@ -62,7 +63,7 @@ class Connection:
 
     def renewed(self) -> Connection:
         """Return a connection for the next report: it has the same client, and remembers nothing."""
-        return attrs.evolve(self)
+        return Connection(self.gateway, self.lease, allow_local=self._allow_local)
 
     async def once[*Arguments, T](
         self, read: Callable[[*Arguments], Awaitable[T]], *arguments: *Arguments
@@ -127,7 +128,7 @@ class Connection:
     async def _connect_to_child(self, key: ChildKey) -> Connection:
         fields = secret_stream(key.namespace, key.secret).fields
         for secret in (await self.listed(SECRETS, key.namespace, fields=fields)).each():
-            allow_local = self.allow_local or await self.is_sandbox()
+            allow_local = self._allow_local or await self.is_sandbox()
             text = text_in(secret, key.entry)
             gateway = await Gateway.from_kubeconfig(text, allow_local=allow_local, patient=True)
             return Connection(await self._children.enter_async_context(gateway))

@@ -142,3 +142,9 @@ def test_help_explains_every_option_within_80_columns(words: tuple[str, ...]) ->
 def test_help_shortens_no_command_description(words: tuple[str, ...]) -> None:
     told = CliRunner().invoke(cli, [*words, "--help"], terminal_width=80).output
     assert "..." not in told.partition("\nOptions:\n")[2]
+
+
+@pytest.mark.parametrize("name", ["lint", "simulate", "diff", "explain", "history"])
+def test_command_for_files_does_not_import_the_client(name: str) -> None:
+    code = f"import sys, fivespot.cli.commands.{name}; sys.exit('aiohttp' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0

@@ -25,6 +25,7 @@ from fivespot.cli.doctor.rules.embedded import DryRuns, EmbeddedKind
 from fivespot.cli.doctor.rules.permissions import Right
 from fivespot.cli.doctor.site import Site
 from fivespot.cli.shared.health.kinds import read_crd
+from fivespot.cli.shared.health.unchecked import could_not_check
 from fivespot.core.api import reasons
 from fivespot.core.api.kinds import KINDS
 from fivespot.core.api.machine_status import SpecCheck
@@ -100,23 +101,19 @@ async def embedded_kinds(site: Site) -> list[EmbeddedKind]:
         kind = EmbeddedKind(group=group, name=name, version=version, machine_count=count)
         try:
             resource = await site.connection.gateway.resolve(group, name, version)
+            kind = attrs.evolve(kind, plural=resource.plural, served_version=resource.version)
+            kind = attrs.evolve(kind, definition=await read_crd(site.connection, resource))
         except KindNotServed as error:
-            found.append(attrs.evolve(kind, why_missing=str(error)))
-        else:
-            definition = await read_crd(site.connection, resource)
-            found.append(
-                attrs.evolve(
-                    kind, plural=resource.plural, served_version=resource.version, definition=definition
-                )
-            )
+            kind = attrs.evolve(kind, why_missing=str(error))
+        except ApiError as error:
+            kind = attrs.evolve(kind, unread=could_not_check(kind.subject, error))
+        found.append(kind)
     return found
 
 
 async def served_embedded(site: Site) -> set[tuple[str, str]]:
     """Return the group and the plural of each embedded kind that is known to be served."""
-    with contextlib.suppress(ApiError):  # the check of these kinds reports that
-        return {(each.group, each.plural) for each in await embedded_kinds(site) if each.plural}
-    return set()
+    return {(each.group, each.plural) for each in await embedded_kinds(site) if each.plural}
 
 
 def has_only_plain_nodes(site: Site) -> bool:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from datetime import datetime
 
+from fivespot.cli.doctor.check import Read
 from fivespot.cli.doctor.site import Site
 from fivespot.cli.shared.health.kinds import read_kind
 from fivespot.cli.shared.health.outages import nodes_named, read_outages, with_waiting_owners
@@ -59,10 +60,13 @@ def with_all_providers(site: Site) -> Fleet:
     return site.fleet
 
 
-async def own_kinds(site: Site) -> list[StoredKind]:
-    """Return what the cluster has of each of our kinds."""
-    connection = site.connection
-    return [await read_kind(connection, kind) for kind in kinds(site.allowed)]
+def own_kind(name: str) -> Read:
+    """Return the read of what the cluster has of one of our kinds."""
+
+    async def stored(site: Site) -> StoredKind:
+        return await read_kind(site.connection, next(it for it in kinds(site.allowed) if it.name == name))
+
+    return stored
 
 
 async def outages(site: Site) -> Outages:

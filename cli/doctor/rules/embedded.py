@@ -26,6 +26,7 @@ class EmbeddedKind:
         plural: its resource; empty if no version is served, as `why_missing` says.
         served_version: `version` if that is served, else the preferred one.
         definition: its CRD, if that may be read.
+        unread: the warning, if the kind could not be looked up. The other kinds are still checked.
     """
 
     group: str
@@ -36,15 +37,23 @@ class EmbeddedKind:
     served_version: str = ""
     why_missing: str = ""
     definition: Mapping[str, Any] | None = None
+    unread: Remark | None = None
+
+    @property
+    def subject(self) -> str:
+        """Name for messages."""
+        return f"{self.name} of {self.group}"
 
 
 def check_kinds(kinds: Iterable[EmbeddedKind]) -> Iterator[Remark]:
     """Check the version and the contract label of each kind."""
     for kind in kinds:
-        subject = f"{kind.name} of {kind.group}"
+        subject = kind.subject
         served = f"{kind.group}/{kind.served_version}"
         count = kind.machine_count
-        if not kind.plural:
+        if kind.unread:
+            yield kind.unread
+        elif not kind.plural:
             text = f"{count_with_noun(count, 'machine needs', 'machines need')} it: {kind.why_missing}"
             yield failure(KIND_NOT_SERVED, subject, text, "install the provider: clusterctl init")
         elif kind.served_version != kind.version:

@@ -22,7 +22,7 @@ from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reading.fields import mapping_field
-from fivespot.core.errors import InvalidSpec
+from fivespot.core.errors import FivespotError, InvalidSpec, denial_of
 from fivespot.core.library.fleet import Fleet, Machine, Origin, Problem, Provider, object_key
 from fivespot.core.library.selection import Selection, UnknownMachine, one_called
 from fivespot.core.library.simulation.schedules import simulated_provider_of
@@ -37,8 +37,8 @@ def resource_of(kind: Kind) -> Resource:
 
 
 MACHINES: Final = resource_of(SCHEDULED_MACHINE)
-type _Listed = list[Provider] | Forbidden | None
-"""The providers of a kind; the error if the user may not list them; None if the kind is not served."""
+type _Listed = list[Provider] | FivespotError | None
+"""The providers of a kind; the error if they cannot be listed; None if the kind is not served."""
 
 
 async def read_fleet(
@@ -102,8 +102,11 @@ async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allow
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
-    """Return the fleet with the providers of `read_providers`."""
-    return (await read_providers(gateway, fleet.machines, namespaces)).added_to(fleet)
+    """Return the fleet with the providers of `read_providers`, or raise its `error`."""
+    stored = await read_providers(gateway, fleet.machines, namespaces)
+    if stored.error:
+        raise stored.error
+    return stored.added_to(fleet)
 
 
 @attrs.define
@@ -111,17 +114,19 @@ class StoredProviders:
     """The providers in a cluster.
 
     Attributes:
-        denied: a problem for each kind that a machine depends on, but that the user may not list.
+        unread: a problem for each kind that a machine depends on, but that could not be listed.
+        error: the first failure that was no refusal.
         unserved: the kinds that were looked for, and have no CRD.
     """
 
     found: list[Provider] = attrs.field(factory=list)
-    denied: list[Problem] = attrs.field(factory=list)
+    unread: list[Problem] = attrs.field(factory=list)
+    error: FivespotError | None = None
     unserved: set[str] = attrs.field(factory=set)
 
     def added_to(self, fleet: Fleet) -> Fleet:
         """Return the fleet with these providers instead of its own, and with the problems."""
-        return attrs.evolve(fleet, providers=self.found, problems=(*fleet.problems, *self.denied))
+        return attrs.evolve(fleet, providers=self.found, problems=(*fleet.problems, *self.unread))
 
 
 async def read_providers(
@@ -137,11 +142,13 @@ async def read_providers(
         for kind, result in by_kind.items():
             if result is None:
                 stored.unserved.add(kind)
-            elif not isinstance(result, Forbidden):
+            elif isinstance(result, list):
                 stored.found += result
             elif kind in used_kinds:
                 problem = Origin().problem(ObjectKey(kind), InvalidSpec("", None, str(result)))
-                stored.denied.append(attrs.evolve(problem, denial=result.denial))
+                stored.unread.append(attrs.evolve(problem, denial=denial_of(result)))
+            if isinstance(result, FivespotError) and not isinstance(result, Forbidden):
+                stored.error = stored.error or result
     return stored
 
 
@@ -205,7 +212,7 @@ def _decode_machines(
 def _used_kinds(machines: list[Machine], composites: _Listed) -> set[str]:
     """Return the provider kinds that the machines depend on, directly or through composite providers.
 
-    If the user may not list the composites, only direct references count.
+    If the composites could not be listed, only direct references count.
     """
     unvisited = {one.key: one for one in composites} if isinstance(composites, list) else {}
     kinds = set()
@@ -234,7 +241,7 @@ async def _list_providers(
             return kind, [_provider(resource, body) for body in listed.each()]
         except KindNotServed, NotFound:
             return kind, None
-        except Forbidden as error:
+        except FivespotError as error:
             return kind, error
 
     return dict(await asyncio.gather(*map(of_kind, kinds)))

@@ -65,7 +65,7 @@ class ClusterAccess:
         """Yield a connection to the cluster, and close it. See `connect` and `Connection`."""
         async with (
             await self.connect(announce=announce) as gateway,
-            Connection(gateway, self.lease, allow_local) as connection,
+            Connection(gateway, self.lease, allow_local=allow_local) as connection,
         ):
             yield connection
 

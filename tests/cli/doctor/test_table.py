@@ -79,11 +79,21 @@ def test_refused_value_is_not_printed(server, line):
         if each["type"] in ("Ready", "ReferencesValid"):
             each.update(invalid)
     store.get(MACHINES, ("default", "lost-01"))["metadata"]["labels"] = {"key": [SECRET]}
-    store.get(SCHEDULES, ("default", "nights"))["spec"]["timezone"] = SECRET
+    schedule = store.get(SCHEDULES, ("default", "nights"))
+    schedule["spec"]["timezone"] = SECRET
+    schedule["status"]["conditions"][0].update(invalid, reason="InvalidSpec")
     done = run(*line.split())
     assert SECRET not in done.out + done.err
     assert done.remark("ReferencesInvalid").subject == "default/desk-01"
     assert done.remark("ObjectUnreadable").level is Level.ERROR
+
+
+@pytest.mark.parametrize("failing", [{"resource": "manualspotschedules"}, {"name": SCHEDULES}])
+def test_failed_read_of_one_kind_hides_no_other(server, failing):
+    server.faults.add(Answer(400, "BadRequest"), times=None, **failing)
+    done = run("doctor")
+    assert done.remark("ProviderNotFound").level is Level.ERROR
+    assert "ScheduledMachine" in [each.subject for each in done.remarks if each.code == "KindServed"]
 
 
 @pytest.mark.parametrize(("command", "is_named"), [("status", True), ("doctor", True), ("pool", False)])

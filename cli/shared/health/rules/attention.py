@@ -3,34 +3,15 @@
 from collections.abc import Collection, Iterator
 from datetime import datetime
 
-import attrs
-
 from fivespot.cli.shared.health.rules import checks, fleet_health
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_status import reason_of
-from fivespot.core.api.refusals import without_value
 from fivespot.core.decision.knowledge import Absent, Known, Present
 from fivespot.core.decision.lending import is_switched_off
 from fivespot.core.decision.observation import ProviderView
 from fivespot.core.decision.want.verdict import verdict_of
-from fivespot.core.library.fleet import Fleet, Machine, Problem
+from fivespot.core.library.fleet import Fleet, Problem
 from fivespot.core.library.simulation.schedules import simulated_provider_of
 from fivespot.core.public.remarks import Level, ObjectKey, Remark, failure, warning
-
-
-def without_refused_value(machine: Machine) -> Machine:
-    """Return the machine without the refused value of its spec, which a status of stored format 11 quotes."""
-    view = machine.view
-    if not view.problems:
-        return machine
-    text = without_value(view.problems[0])
-    conditions = tuple(
-        attrs.evolve(each, message=text) if each.reason == reasons.REFERENCES_INVALID else each
-        for each in view.status.conditions
-    )
-    message = text if reason_of(view.status) == reasons.REFERENCES_INVALID else view.status.message
-    status = attrs.evolve(view.status, conditions=conditions, message=message)
-    return attrs.evolve(machine, view=attrs.evolve(view, status=status))
 
 
 def unreadable_machines(fleet: Fleet) -> Iterator[Remark]:
@@ -42,7 +23,7 @@ def unreadable_machines(fleet: Fleet) -> Iterator[Remark]:
 
 
 def unreadable_kinds(fleet: Fleet) -> Iterator[Remark]:
-    """Yield a warning for each kind of schedule that machines follow, but that the user may not list."""
+    """Yield a warning for each kind of schedule that machines follow, but that could not be listed."""
     for each in _on_kinds(fleet):
         text = "could not be checked, and a forecast may be wrong"
         yield warning("CouldNotCheck", each.object, text, each.remedy, denial=each.denial)
@@ -71,7 +52,7 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[Remark, ...]:
 
 
 def needed_providers(fleet: Fleet, unserved: Collection[str] = ()) -> checks.Providers:
-    """Return the providers that machines need, without the kinds that the user may not read.
+    """Return the providers that machines need, without the kinds that could not be listed.
 
     `unserved` are the kinds that are known to have no CRD.
     """

@@ -50,15 +50,17 @@ def _effect(machines: Iterable[MachineView]) -> str:
 def unreported_agents(due: Sequence[MachineView], nodes: Mapping[str, NodeView] | None) -> list[Remark]:
     """Return one remark for the Nodes without any heartbeat: a warning if such a Node is open, else a note.
 
-    `nodes` are those of this cluster; None if they cannot be read. Without the Nodes, it is always a note.
+    `nodes` are those of this cluster; None if they cannot be read. It is then always a note. A Node of
+    another cluster counts as silent.
     """
     report = note
-    if nodes is None or not all(each.intent.in_own_cluster for each in due):
-        text = unconfirmed_text(due)
-    else:
+    if nodes is not None:
         silent = {name for name, node in nodes.items() if keys.HEARTBEAT.value_on(node) is None}
-        due = [each for each in due if each.intent.node_name in silent]
-        text = f"none has reported from {join_first_names(silent)} yet, so {_effect(due)}"
+        due = [each for each in due if each.intent.node_name in silent or not each.intent.in_own_cluster]
         report = warning if any(map(awaits_agent, due)) else note
+    text = unconfirmed_text(due)
+    if nodes is not None and all(each.intent.in_own_cluster for each in due):
+        names = join_first_names({each.intent.node_name for each in due})
+        text = f"none has reported from {names} yet, so {_effect(due)}"
     machines = tuple(each.metadata.key for each in due)
     return [report("AgentUnconfirmed", "node agent", text, FIX, machines)] if due else []
