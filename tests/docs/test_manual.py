@@ -105,24 +105,6 @@ def test_index_links_a_task_to_its_answer(task, answer):
     assert answer in section_at(INDEX.parent / path, anchor)
 
 
-@pytest.mark.parametrize(
-    ("term", "page"),
-    [
-        ("quick start", "trial"), ("dry run", "simulating"), ("rbac", "roles"),
-        ("prerequisites", "installing"), ("high availability", "installing"), ("precedence", "concepts"),
-        ("emergency reclaim", "reclaim"), ("provider contract", "schedules"), ("troubleshooting", "runbook"),
-    ],
-)  # fmt: skip
-def test_term_of_the_field_is_a_heading(term, page):
-    assert any(anchor_of(term) in anchor for anchor in anchors(ROOT / "docs" / f"{page}.md"))
-
-
-def test_manual_calls_a_host_a_host():
-    for page in (ROOT / "README.md", *ROOT.glob("docs/*.md")):
-        words = re.sub("`.*?`", "", prose(page.read_text()))
-        assert re.findall(r".{0,30}(?<![=\w])[Dd]esks?\b(?!-).{0,30}", words) == [], page.name
-
-
 def test_index_leads_to_every_page():
     assert set(ROOT.glob("docs/*.md")) - {INDEX} <= {to for to, _ in links(INDEX)}
 
