@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from tests.cli.running import ROOT, on_terminal, run
+from tests.docs import pages
 from tests.docs.sections import blocks
 
 README = "../README.md"
@@ -32,7 +33,8 @@ def test_lint_has_no_remark_on_the_manifest():
 
 @pytest.mark.parametrize("option", ["--at", "--from"])
 def test_simulate_prints_what_the_readme_shows(option):
-    (block,) = (it for it in blocks(README, "Dry run", "console") if option in it)
+    examples = pages.blocks((ROOT / "README.md").read_text(), "console")
+    (block,) = (it for it in examples if it.startswith("$ 5spot simulate") and option in it)
     command, _, shown = block.partition("\n")
     printed = on_terminal(command.removeprefix("$ 5spot "))
     assert re.fullmatch(re.escape(shown).replace("…", ".*"), printed, re.DOTALL), printed
