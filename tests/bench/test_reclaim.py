@@ -3,6 +3,7 @@
 The last line is the host's limit: how long the containers run after a bare client has deleted their pods.
 """
 
+import os
 import statistics
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,7 +18,7 @@ from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.node.binaries import NodePrograms
 
 PODS = 40
-RUNS = 10
+RUNS = int(os.environ.get("FIVESPOT_BENCH_TURNS", "10"))
 """Each takes about a minute."""
 
 
