@@ -159,13 +159,11 @@ async def test_harm_that_is_only_in_the_spec_is_spared(here: Site, uninstall: Un
 @with_lent_host
 async def test_failed_read_is_no_all_clear(here: Site, uninstall: Uninstall) -> None:
     hold_lease(here)
-    for resource, text in (
-        ("remotemachines", "could not be checked"),
-        ("k0sworkerconfigs", "could not be checked"),
-        ("leases", "could not be read"),
-    ):
+    for resource in ("remotemachines", "k0sworkerconfigs", "leases"):
         here.management.authorizer = lambda _, asked, resource=resource: asked.resource != resource
-        assert text in await refusal(here, uninstall)
+        said = await refusal(here, uninstall)
+        assert resource in said
+        assert "docs/roles.md" in said
 
 
 @with_lent_host

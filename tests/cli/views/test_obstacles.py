@@ -62,7 +62,7 @@ def test_permission_for_the_one_lease_is_enough(server: FakeApi) -> None:
 @pytest.mark.quick(0)
 def test_forbidden_read_is_no_all_clear_and_no_error(server: FakeApi, tmp_path: Path) -> None:
     server.authorizer = lambda _, asked: asked.resource not in ("leases", "clusters", "machines")
-    unknown = ["pause of Clusters", "pause of Machines", f"leader (Lease {SYSTEM_NAMESPACE}/{LEADER_LEASE})"]
+    unknown = [f"leader (Lease {SYSTEM_NAMESPACE}/{LEADER_LEASE})", "pause of Clusters", "pause of Machines"]
     assert subjects() == ([], unknown)
     shown = run("status")
     assert (shown.status, ALL_CLEAR in shown.out, "this is unknown" in shown.out) == (0, False, True)
