@@ -35,7 +35,12 @@ from fivespot.cli.shared.changes.rules.machine_changes import (
     returns_by_itself,
 )
 from fivespot.cli.shared.fleets.rules.appliers import annotation_change, undo_warnings
-from fivespot.cli.shared.health.rules.outages import GIVE_BACK_BY_HAND_REMEDY, why_pods_stay
+from fivespot.cli.shared.health.rules.outages import (
+    GIVE_BACK_BY_HAND_REMEDY,
+    OutageCause,
+    node_outage,
+    why_pods_stay,
+)
 from fivespot.cli.shared.options.cluster import ClusterAccess
 from fivespot.cli.shared.options.selection import machines_argument
 from fivespot.cli.shared.printing.terminal import progress
@@ -154,12 +159,17 @@ async def _request(
     result is a failure, but the request stays on the Node and waits.
 
     Raises:
-        FivespotError: the request would have no effect, or the cluster lacks the Node.
+        FivespotError: the cluster lacks the Node, or refuses the patch.
     """
     key = machine.metadata.key
     if many and not needs_request(machine):
         return _nothing_to_request(machine)
-    node_name, uid = node_for_request(machine)
+    try:
+        node_name, uid = node_for_request(machine)
+    except FivespotError as error:
+        outage = node_outage(machine)
+        is_left_alone = outage is not None and outage.cause is OutageCause.NODE_LEFT_ALONE
+        return MachineResult(key, "failed", str(error), names_outage=is_left_alone)
     if not dry_run:
         patch = node_patch(uid, request_by_hand(machine, reason, now))
         try:

@@ -147,19 +147,19 @@ def pattern_for_hosts(
         if not pattern.providers:
             text = f"{options.like} lacks {' '.join(schedule_of(pattern.machine))}, so the output does, too"
             remarks.append(warning("PatternLacksSchedule", options.like, text))
-    if "spec.killIfCommands" in fields and not options.programs and "programs" not in columns:
-        raise FivespotError(
-            f"--like: the machines of {options.like} differ in their programs; "
-            "give a sheet the column programs, or for plain Nodes add --program"
-        )
     if others := {*fields} - {"spec.schedule", "spec.killIfCommands"}:
         text = f"the machines of {options.like} differ in {join_first_names(others, 20)}"
         remarks.append(note("PatternMachinesDiffer", "", f"{text}; the copies follow {pattern.identity[0]}"))
-    machine = with_shared_programs(pattern.machine, pattern.others)
-    if options.programs:
-        with explained_by(remarks):
+    with explained_by(remarks):
+        if "spec.killIfCommands" in fields and not options.programs and "programs" not in columns:
+            raise FivespotError(
+                f"--like: the machines of {options.like} differ in their programs; "
+                "give a sheet the column programs, or for plain Nodes add --program"
+            )
+        machine = with_shared_programs(pattern.machine, pattern.others)
+        if options.programs:
             machine, on_programs = _with_programs(machine, options)
-        remarks += on_programs
+            remarks += on_programs
     return attrs.evolve(pattern, machine=machine), remarks
 
 

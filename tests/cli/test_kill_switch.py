@@ -70,6 +70,7 @@ def test_node_out_of_reach_is_not_called_closed(tmp_path, reason: str) -> None:
         floors.server.authorizer = None
         asked = floors.run("reclaim request pc")
         assert (asked.status, asked.out, "cannot" in asked.err) == (1, "", True)
+        assert not {"NodeLeftAlone", "NodeOutOfReach"} & {*asked.codes()}  # the error has the cause
         assert bool(floors.annotated(RECLAIM_REASON, "nodes")) is is_denied
         done = floors.run("kill-switch pc")
         assert "cannot close its Node: " in done.out
