@@ -390,7 +390,8 @@ def test_missing_installation_is_reported_with_the_command(bare: ControlPlane) -
     assert found["ScheduledMachine"] == "5spot.finos.org/v1beta1 is not served"
     assert found["TimeBasedSpotSchedule"] == "spotschedules.5spot.finos.org/v1alpha1 is not served"
     assert "serves no kind Machine" in found["Cluster API"]
-    assert found["Lease 5spot-system/5spot-leader"] == "no controller is the leader"
+    on_leader = [each for each in findings if each["code"].startswith(("Lease", "Controller"))]
+    assert [(each["code"], each["level"]) for each in on_leader] == [("ControllerNotFound", "failed")]
     assert any("5spot crds | kubectl apply" in finding["fix"] for finding in findings)
 
 
