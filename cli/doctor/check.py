@@ -45,7 +45,7 @@ class Check:
 
     Attributes:
         subject: names the check if a read fails; rows with one subject share that warning.
-            `{lease}` stands for the controller's Lease.
+            `{lease}` is replaced by the name of the controller's Lease.
         rule: a pure function that returns remarks. It gets the result of each of `reads`, in their order.
         when: whether the check applies. If not, nothing is read.
         in_doctor, in_status: the commands that show it.

@@ -101,7 +101,7 @@ class Connection:
         return await self.once(self.gateway.version)
 
     async def now(self) -> datetime:
-        """Return the cluster's time in whole seconds. That of a sandbox is read once, so it stands still."""
+        """Return the cluster's time in whole seconds. That of a sandbox is read only once."""
         return (await self._sandbox_time() or datetime.now(UTC)).replace(microsecond=0)
 
     async def is_sandbox(self) -> bool:

@@ -76,12 +76,12 @@ async def deployments_of(connection: Connection) -> list[Deployment]:
 
 
 async def deployments(site: Site) -> list[Deployment]:
-    """Return `deployments_of` the site."""
+    """Return the Deployments in the namespace of 5-Spot, for a check."""
     return await deployments_of(site.connection)
 
 
 async def known_deployments(site: Site) -> list[Deployment] | None:
-    """Return them too, but None if they cannot be read. `status` does not ask."""
+    """Return the Deployments; None if they cannot be read, in a sandbox, and for `status`."""
     with contextlib.suppress(ApiError):
         return await deployments(site) if site.for_doctor and is_real(site) else None
     return None
