@@ -80,7 +80,7 @@ def test_invalid_time_zone_keeps_the_last_answer(world: World) -> None:
     ready = _ready(after)
     assert (ready["status"], ready["reason"]) == ("False", "InvalidSpec")
     assert "spec.timezone" in ready["message"]
-    assert "Europe/Atlantis" in ready["message"]
+    assert "Europe/Atlantis" not in ready["message"]  # a refused value may be a secret
     world.patch(NAMESPACE, "tbss", "zone", {"spec": {"timezone": "Europe/Athens"}})
     _status(
         world, "tbss", "zone", lambda s: s.get("observedGeneration") == 3 and _ready(s)["status"] == "True"
