@@ -112,6 +112,6 @@ def test_node_that_registers_by_day_is_closed_once(desk: tuple[ControlPlane, Nod
     start_job(plane, node)
     assert_commands_say(plane, f"any pod may run there; to close it: kubectl taint node {NAME}")
     spec = plane.get("node", NAME)["spec"]
-    # Kubernetes gives each new Node this taint, and removes it some seconds after the Node is Ready.
-    taints = {each["key"] for each in spec.get("taints", ())} - {"node.kubernetes.io/not-ready"}
+    # Kubernetes taints a new Node and a cordoned one, and removes these taints in its own time.
+    taints = {it["key"] for it in spec.get("taints", ()) if not it["key"].startswith("node.kubernetes.io/")}
     assert (taints, spec.get("unschedulable"), runs_job(node)) == (set(), None, True)
