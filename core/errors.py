@@ -13,7 +13,7 @@ _MAX_SHOWN_LENGTH = 120
 """Characters of a refused value in a message; a 2 MB list must not become a 2 MB message."""
 
 
-_MAX_FIELD_LENGTH = 500
+MAX_FIELD_LENGTH = 500
 """Characters of a field path in a message; a key may be as long as the file."""
 _MAX_NESTED_VALUES = 100_000
 """A container with more nested values than this is not shown by its repr."""
@@ -109,7 +109,7 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
         self.remedy = remedy
 
     def __str__(self) -> str:
-        where = f"{self.field[:_MAX_FIELD_LENGTH]}: " if self.field else ""
+        where = f"{self.field[:MAX_FIELD_LENGTH]}: " if self.field else ""
         return f"{where}{short_repr_for_message(self.value)} is refused: {self.remedy}"
 
     def __repr__(self) -> str:

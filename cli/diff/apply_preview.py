@@ -52,13 +52,13 @@ class Preview:
     Attributes:
         answers: the objects as they would be stored.
         guessed: the objects whose result is not certain, grouped by the reason.
-        denials: the missing permission behind each such reason that has one.
+        denial_by_reason: the missing permission, for each reason of `guessed` that is a refusal.
         unrecorded: the documents of stored objects from which a client-side apply removes no field.
     """
 
     answers: dict[str, Object] = attrs.field(factory=dict)
     guessed: dict[str, list[str]] = attrs.field(factory=dict)
-    denials: dict[str, Denial | None] = attrs.field(factory=dict)
+    denial_by_reason: dict[str, Denial | None] = attrs.field(factory=dict)
     refused: list[Problem] = attrs.field(factory=list)
     unrecorded: list[Document] = attrs.field(factory=list)
 
@@ -148,7 +148,7 @@ class _Previewer:
         """If the real apply would fail too, the result is certain: add it to `preview.refused`."""
         if isinstance(error, Forbidden) and _RBAC_DENIAL.search(error.message):
             why = self._denials.setdefault(permission, f"you may not send a dry run; {error.advice()}")
-            self.preview.denials.setdefault(why, error.denial)
+            self.preview.denial_by_reason.setdefault(why, error.denial)
             return why
         refusal = _refusal(error)
         if not refusal:

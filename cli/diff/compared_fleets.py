@@ -229,7 +229,7 @@ def _guess_warnings(preview: Preview, old: Fleet, new: Fleet, allowed: AllowedGr
             "ResultGuessed",
             names,
             f"the result for {names} is a guess: {why}",
-            denial=preview.denials.get(why),
+            denial=preview.denial_by_reason.get(why),
         )
     if preview.unrecorded:
         # `new` is kubectl's result. In `replaced`, the manifests replace the stored specs instead. So the two

@@ -27,7 +27,8 @@ class Site:
     """The management cluster or a child cluster, and the fleet of the management cluster.
 
     Attributes:
-        fleet: the selected machines with their pauses, and the providers. It lacks what the errors name.
+        fleet: the selected machines with their pauses, and the providers.
+        machines_error, providers_error: why `fleet` lacks its machines, or a kind of providers.
         unserved: the kinds of providers that have no CRD.
         unread_pauses: a warning for each kind whose pauses could not be read.
         for_doctor: False for `status`, which may see only some machines, and sends as few requests as it can.

@@ -119,8 +119,8 @@ def _own_pods(
     lent: set[str],
     namespace: str,
 ) -> list[Remark]:
-    unschedulable = [*deployments.check_placement(found or (), all_nodes, lent, namespace)]
-    return plain_nodes.check_own_pod_placement(pods, all_nodes, unschedulable)
+    movable = not any(deployments.check_placement(found or (), all_nodes, lent, namespace))
+    return plain_nodes.check_own_pod_placement(pods, all_nodes, movable=movable)
 
 
 def _nodes_without_machine(opted_in: Iterable[NodeView], machines: Iterable[MachineView]) -> list[Remark]:

@@ -84,12 +84,15 @@ class ApiError(RequestFailed):
         self.specific_advice = ""
 
     @property
-    def causes(self) -> tuple[str, ...]:
-        """The reasons in the Status' `details.causes`, in the server's order."""
+    def cause_entries(self) -> list[dict[str, Any]]:
+        """The entries of the Status' `details.causes`, in the server's order."""
         causes = self.details.get("causes")
-        if not isinstance(causes, list):
-            return ()
-        return tuple(str(cause.get("reason", "")) for cause in causes if isinstance(cause, dict))
+        return [cause for cause in causes if isinstance(cause, dict)] if isinstance(causes, list) else []
+
+    @property
+    def causes(self) -> tuple[str, ...]:
+        """The reason of each of `cause_entries`."""
+        return tuple(str(cause.get("reason", "")) for cause in self.cause_entries)
 
     def advice(self) -> str:
         """Return the remedy, as a sentence without a full stop; empty if there is none."""

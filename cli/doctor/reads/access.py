@@ -30,13 +30,15 @@ def user_of(namespace: str, name: str) -> str:
     return f"system:serviceaccount:{namespace}:{name}"
 
 
-async def access_of(connection: Connection, rights: Iterable[Right], whose: tuple[str, str] | None) -> Access:
+async def access_of(
+    connection: Connection, rights: Iterable[Right], service_account: tuple[str, str] | None
+) -> Access:
     """Review the rights of a ServiceAccount, by namespace and name; with None, those of our own user."""
     distinct = list(dict.fromkeys(rights))
     own_user = await connection.once(identity, connection.gateway)
-    user = own_user if whose is None else user_of(*whose)
+    user = own_user if service_account is None else user_of(*service_account)
     # A review of our own rights needs no permission.
-    other = None if user == own_user else whose
+    other = None if user == own_user else service_account
     reviews = await asyncio.gather(
         *(connection.once(_review, connection.gateway, right, other) for right in distinct)
     )
@@ -66,7 +68,7 @@ async def review_of_any_account(site: Site) -> Object:
     return await _review(site.connection.gateway, authorization.EVERYTHING, authorization.ANY_ACCOUNT)
 
 
-async def _review(gateway: Gateway, right: Right, whose: tuple[str, str] | None) -> Object:
+async def _review(gateway: Gateway, right: Right, service_account: tuple[str, str] | None) -> Object:
     plural, _, sub = right.resource.partition("/")
     attributes = {
         "group": right.group,
@@ -77,11 +79,11 @@ async def _review(gateway: Gateway, right: Right, whose: tuple[str, str] | None)
         "name": right.name,
     }
     spec: dict[str, object] = {"resourceAttributes": attributes}
-    if whose is not None:
-        namespace, name = whose
+    if service_account is not None:
+        namespace, name = service_account
         # The server does not add the groups of the user, and a role may be bound to one of them.
         groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{namespace}"]
         spec |= {"user": user_of(namespace, name), "groups": groups}
-    review = await gateway.create(_OWN_REVIEW if whose is None else _REVIEW, None, {"spec": spec})
+    review = await gateway.create(_OWN_REVIEW if service_account is None else _REVIEW, None, {"spec": spec})
     status: Object = review.get("status", {})
     return status

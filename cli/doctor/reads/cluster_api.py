@@ -91,6 +91,10 @@ async def _all[T](site: Site, stream: WatchSpec[T]) -> dict[Key, T]:
 
 async def embedded_kinds(site: Site) -> list[EmbeddedKind]:
     """Return the bootstrap and infrastructure kinds that the machines' specs name."""
+    return await site.connection.once(_read_embedded_kinds, site)
+
+
+async def _read_embedded_kinds(site: Site) -> list[EmbeddedKind]:
     specs = (each.spec for each in its_machines(site) if each.spec is not None)
     counts = Counter(
         (it.api_version, it.kind) for spec in specs for it in (spec.bootstrap_spec, spec.infrastructure_spec)

@@ -33,7 +33,7 @@ def lease_name(site: Site) -> str:
 
 
 def is_real(site: Site) -> bool:
-    """Whether this is no sandbox. That runs the controllers itself, and refuses nothing."""
+    """Whether this is a real cluster. A sandbox has no Deployments, Leases, RBAC or policies to check."""
     return not site.is_sandbox
 
 

@@ -42,8 +42,7 @@ def has_reclaims(site: Site) -> bool:
     return not site.is_sandbox and any(each.intent.reclaim_enabled for each in site.lenders)
 
 
-async def nodes(site: Site) -> Iterator[Object]:
-    """Return all Nodes, decoded one by one."""
+async def _all_nodes(site: Site) -> Iterator[Object]:
     return (await site.connection.listed(NODES)).each()
 
 
@@ -55,12 +54,12 @@ async def host_views(site: Site) -> dict[str, NodeView]:
 async def plain(site: Site) -> list[Object]:
     """Return the Nodes of `plain_names` that exist."""
     names = plain_names(site)
-    return [each for each in await nodes(site) if name_of(each) in names]
+    return [each for each in await _all_nodes(site) if name_of(each) in names]
 
 
 async def opted_in(site: Site) -> list[NodeView]:
     """Return the Nodes whose label consents to lending."""
-    return [read_node(each) for each in await nodes(site) if CONSENT_LABEL in labels_of(each)]
+    return [read_node(each) for each in await _all_nodes(site) if CONSENT_LABEL in labels_of(each)]
 
 
 async def pods(site: Site) -> Iterator[Object]:

@@ -137,15 +137,15 @@ def is_agent(daemon_set: Object) -> bool:
 
 
 def check_own_pod_placement(
-    pods: Iterable[Object], nodes: Iterable[Object], unschedulable: Sequence[Remark] = ()
+    pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True
 ) -> list[Remark]:
     """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
     The node affinity of these pods avoids such Nodes, but does not move a running pod. So the fix is to
-    delete the pod. But if a Deployment is `unschedulable`, as `check_placement` says, the deletion would
-    stop 5-Spot.
+    delete the pod. `movable` says that the pod's replacement could run on another Node. If it could not, the
+    deletion would stop 5-Spot.
     """
-    step_before = "first let another Node take it; then: " if unschedulable else ""
+    step_before = "" if movable else "first let another Node take it; then: "
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT_LABEL in labels_of(node)}
     return [
         warning(

@@ -1,4 +1,4 @@
-"""Read the Leases of the controller and of the providers. Without the right to list, read the usual one."""
+"""Read the Leases of the controller and of the providers. Without the right to list, get one by name."""
 
 import contextlib
 from collections.abc import Iterable, Sequence

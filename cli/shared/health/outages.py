@@ -34,7 +34,7 @@ _NEVER: Final = datetime.fromtimestamp(0, UTC)
 
 
 async def read_outages(connection: Connection, machines: Sequence[MachineView]) -> Outages:
-    """Return whether the controller or the machines' providers have stopped, and what was not checked."""
+    """Return the outages of the controller and the machines' providers. A failed read is a warning."""
     if not machines or await connection.is_sandbox():
         return Outages()
     try:

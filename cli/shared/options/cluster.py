@@ -21,7 +21,7 @@ class ClusterAccess:
     Attributes:
         acting_as: a user to impersonate.
         groups: the groups of that user.
-        lease: the controller's.
+        lease: the namespace and the name of the controller's Lease.
     """
 
     kubeconfig: str | None = None

@@ -18,7 +18,11 @@ NodeWrite = act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.Labe
 
 @attrs.frozen(kw_only=True)
 class NodePatch:
-    """None removes a label or an annotation, and leaves `taints` or `cordoned` as it is."""
+    """The changes to one Node.
+
+    A label or an annotation with the value None is removed. If `taints` or `cordoned` is None, the patch does
+    not change that field.
+    """
 
     labels: Mapping[str, str | None] = frozendict()
     annotations: Mapping[str, str | None] = frozendict()

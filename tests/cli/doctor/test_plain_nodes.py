@@ -12,7 +12,7 @@ from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT_LABEL, LEAVING_TAINT
-from fivespot.core.public.remarks import Level, warning
+from fivespot.core.public.remarks import Level
 from tests.support.builders import changed, scheduled_machine
 
 CLOSED, STUCK = "keep", "set"
@@ -135,9 +135,9 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
     ]
     (found,) = check_own_pod_placement(pods, [DESK, {"metadata": {"name": "server"}}])
     assert (found.subject, found.remedy) == ("Pod ours/a", "kubectl delete pod a -n ours")
-    assert check_own_pod_placement(pods, [DESK], [warning("DeploymentUnschedulable", "", "")])[
-        0
-    ].remedy.startswith("first let another Node take it")
+    assert check_own_pod_placement(pods, [DESK], movable=False)[0].remedy.startswith(
+        "first let another Node take it"
+    )
 
 
 def test_tolerations_are_advised_only_for_what_pods_need() -> None:

@@ -1,4 +1,4 @@
-"""The table of checks, and what `doctor` and `status` make of it."""
+"""The rows of the table of checks, and their results in `doctor` and `status`."""
 
 import asyncio
 import inspect
