@@ -10,6 +10,7 @@ import logging
 import signal
 import sys
 from collections.abc import Awaitable, Callable
+from types import LazyImportType
 from typing import Any
 lazy import resource
 
@@ -72,6 +73,7 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: AtEnd | N
     """
     logs.configure(options.log_level, options.log_format, unescaped(sys.stderr))
     _allow_all_open_files()
+    _resolve_lazy_imports()
     if in_pod() and not sys.stderr.isatty():
         at_end = None
     try:
@@ -83,6 +85,16 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: AtEnd | N
 def _first_error(error: BaseException) -> BaseException:
     """Return the first error inside nested exception groups, so that the user gets one message."""
     return _first_error(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
+
+
+def _resolve_lazy_imports() -> None:
+    """Import all that our modules may need later: an upgrade replaces their files while the process runs."""
+    done: set[str] = set()
+    while ours := {name for name in sys.modules if name.startswith("fivespot.")} - done:
+        done |= ours
+        for value in [value for name in ours for value in vars(sys.modules[name]).values()]:
+            if isinstance(value, LazyImportType):
+                value.resolve()
 
 
 def _allow_all_open_files() -> None:
