@@ -125,7 +125,7 @@ def install_command(
     and keeps the agent.
 
     To update or repair it, run the command again. It keeps each installed setting that you do not give;
-    `uninstall` removes them. --program, --on-unlock and --config replace the whole list, with its triggers.
+    `uninstall` removes them. --program replaces all programs, and --config the whole list, with its triggers.
 
     If it fails, nothing changes, with one exception: a first installation with --host-root on a host without
     Python exits with 1 and leaves its files. That service starts when the host gets a Python.

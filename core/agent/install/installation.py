@@ -5,12 +5,13 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.config.commands import is_installed_file
+from fivespot.core.agent.config.commands import installed_file, is_installed_file
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig, InvalidConfig, Scope, parse
 from fivespot.core.agent.config.patterns import covers
 from fivespot.core.agent.install.units import follows_node, options_in, owner_first_choice
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_PROGRAM
+from fivespot.core.protocol.features import TRIGGERS
 
 OPTIONS_PASSED_TO_RUN: Final = (
     "skip-host-id-check",
@@ -149,12 +150,19 @@ def _edited_file_error(*, was_installed_by_pod: bool) -> FivespotError:
 def _next_program_list(given: Given, host_file: bytes | None, *, was_installed_by_pod: bool) -> bytes | None:
     """Return the agent's own `reclaim.toml` after `install`; None if it will follow its machine's spec."""
     if given.text is not None:
-        return given.text
+        return _with_rest_of(host_file, given.text) if given.is_generated and host_file else given.text
     found_file = host_file if given.default_text is None else given.default_text
     if was_installed_by_pod and not given.is_from_pod and found_file == host_file:
         # The file is the pod's copy of the machine's list, and the pod will no longer update it.
         return None
     return found_file
+
+
+def _with_rest_of(old_file: bytes, new_file: bytes) -> bytes:
+    """Return a generated list with the triggers of the old one, and with its programs if it has none."""
+    old, new = Installation(text=old_file).config, parse(new_file)
+    triggers = tuple(each for each in TRIGGERS if each in (*old.triggers, *new.triggers))
+    return installed_file(attrs.evolve(new if new.patterns else old, triggers=triggers))
 
 
 def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, str]:
@@ -183,9 +191,7 @@ def foreign_program_warning(program: bytes | None) -> str:
 
 def lost_setting_texts(old: Installation, new: Installation) -> Iterator[str]:
     """Yield a sentence for each protection or setting that only the old installation has."""
-    if old.owner_first and new.owner_first is False:
-        yield "the owner's processes no longer have precedence over pods; to keep that, add --owner-first"
-    elif old.owner_first is not None and new.owner_first is None:
+    if old.owner_first is not None and new.owner_first is None:
         flag = "--owner-first" if old.owner_first else "--no-owner-first"
         yield (
             "the owner's precedence over pods now follows spec.reclaim.ownerFirst; "

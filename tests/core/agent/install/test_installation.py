@@ -1,5 +1,6 @@
 """What a new installation keeps and takes away, and which processes belong to the archive."""
 
+from itertools import permutations
 from pathlib import Path
 
 import attrs
@@ -19,6 +20,7 @@ from fivespot.core.agent.install.units import agent_unit, owner_first_unit
 from fivespot.core.agent.matching.match import Hit, Matcher
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.features import UNLOCK
 
 LIST = b'programs = ["steam", "argv:idea"]\non_unlock = true\nscope = "all"\n'
 JAVA = b'programs = ["java"]\n'
@@ -27,7 +29,6 @@ OLD = Installation(text=LIST, owner_first=True, options={"kubeconfig": "/k", "po
 
 def test_each_loss_is_named(subtests: pytest.Subtests) -> None:
     for text, change in {
-        "precedence over pods": {"owner_first": False},
         "now follows spec.reclaim.ownerFirst": {"owner_first": None},
         "no longer looks for argv:idea": {"text": LIST.replace(b"argv:", b"")},
         "no longer looks for steam": {"text": LIST.replace(b"steam", b"exact:steam")},
@@ -121,9 +122,18 @@ def test_choice_of_the_pod_does_not_become_an_override() -> None:
 
 def test_generated_list_replaces_only_a_generated_file() -> None:
     given = Given(text=JAVA, is_generated=True)
-    assert next_installation(OLD, given, installed_file(OLD.config)).text == JAVA
+    assert next_installation(OLD, given, installed_file(OLD.config)).config.wanted_pattern_texts == ("java",)
     with pytest.raises(FivespotError, match="was edited"):
         next_installation(OLD, given, LIST)
+
+
+def test_program_and_trigger_do_not_drop_each_other() -> None:
+    java, unlock = AgentConfig(match_commands=("java",)), AgentConfig(triggers=(UNLOCK,))
+    both = installed_file(AgentConfig(match_commands=("java",), triggers=(UNLOCK,)))
+    for first, second in permutations(map(installed_file, (java, unlock))):
+        old = Installation(text=first)
+        assert next_installation(old, Given(text=second, is_generated=True), first).text == both
+        assert next_installation(old, Given(text=second), first).text == second, "--config is the whole list"
 
 
 def test_only_a_program_of_others_is_named() -> None:
