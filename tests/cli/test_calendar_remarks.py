@@ -50,6 +50,13 @@ def test_each_change_of_an_event_is_named(tmp_path: Path, subtests: pytest.Subte
                 one_line(done.remark(code).message, "Audit", words)
 
 
+@pytest.mark.parametrize("kind", ["VFREEBUSY", "VAVAILABILITY", "VEVNET"])
+def test_unread_part_with_busy_times_is_refused(tmp_path: Path, kind: str) -> None:
+    done = convert(tmp_path, EXAM + event(HOUR, kind=kind), *ZONE)
+    assert (done.status, done.out) == (1, "")
+    one_line(done.err, f"{kind} Audit", "as events")
+
+
 def test_library_has_the_remarks_of_the_command(tmp_path: Path) -> None:
     done = convert(tmp_path, EXAM + FREEZE + event("DTSTART:20200301", "Old"), *ZONE)
     made = ics_schedule(tmp_path / "a.ics", name="a", years=2027, timezone=ZONE[1])

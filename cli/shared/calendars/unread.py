@@ -1,26 +1,39 @@
-"""The parts of an iCalendar file that the packages pass over, and that are no reason to refuse the file."""
+"""The parts of an iCalendar file that the packages pass over."""
 
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from typing import Any
+from typing import Any, Final
 
 from fivespot.cli.shared.calendars.guesses import name_of
 from fivespot.cli.shared.calendars.mixed_types import has_other_times
 from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
 
+_WITHOUT_BUSY_TIME: Final = ("VTODO", "VJOURNAL")
+"""By RFC 5545. A vendor's own component, whose name begins with X-, is no reason to refuse a file either."""
+
 
 def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
     for calendar in calendars:
         parts = calendar.subcomponents if calendar.name == "VCALENDAR" else [calendar]
         for part in parts:
-            if part.name not in ("VEVENT", "VTIMEZONE"):
-                title = part.get("SUMMARY") or part.get("UID") or ""
-                yield one_line(f"{part.name} {title}", 200)
+            if part.name in ("VEVENT", "VTIMEZONE"):
+                continue
+            name = one_line(f"{part.name} {part.get('SUMMARY') or part.get('UID') or ''}", 200)
+            if part.name not in _WITHOUT_BUSY_TIME and not part.name.startswith("X-"):
+                raise ValueError(
+                    f"{name} is no VEVENT, so its busy times would be lent; enter them as events, "
+                    "and remove it"
+                )
+            yield name
 
 
 def unread_parts(calendars: Sequence[Any]) -> Iterator[Remark]:
-    """Yield warnings about the parts of the calendars that are not read, or may be misread."""
+    """Yield warnings about the parts of the calendars that are not read, or may be misread.
+
+    Raises:
+        ValueError: a component that is not read may have busy times, such as a VFREEBUSY.
+    """
     others = set(_ignored_components(calendars))
     if others:
         text = f"left out, because only events are read: {join_first_names(others, 10)}"

@@ -49,7 +49,7 @@ def test_fault_in_an_unread_part_changes_nothing(tmp_path, subtests):
         (event(NOON, "X-A:a"), "X-A:a", f"X-A;VALUE=PERIOD:{BACKWARDS}"),
         (f"{part('VTODO', 'SUMMARY:Tidy', 'X-A:a')}\n{CAMPUS}", "X-A:a", "DUE;TZID=Asia/Tokyo:soon"),
         (f"{part('VJOURNAL', 'UID:7', 'X-A:a')}\n{CAMPUS}", "X-A:a", "SEQUENCE:"),
-        (f"{part('VFREEBUSY', 'X-A:a')}\n{CAMPUS}", "X-A:a", f"FREEBUSY:{BACKWARDS}"),
+        (f"{part('X-PLAN', 'X-A:a')}\n{CAMPUS}", "X-A:a", f"FREEBUSY:{BACKWARDS}"),
     ):
         with subtests.test(faulty):
             wanted = outcome(tmp_path, body)
