@@ -201,6 +201,7 @@ def test_taint_joins_those_of_the_pattern_once(tmp_path, subtests):
             spec = next(yaml.safe_load_all(done.out))["spec"]
             assert (spec["nodeTaints"], spec["bootstrapSpec"]["spec"]) == ([GPU, LENT], after or before)
             assert says(done, "KubeletLacksTaint", "--register-with-taints") == (after is None)
+            assert says(done, "KubeletLacksTaint", f"add {TAINT}") == (kind == "RKE2Config" and after is None)
             assert (
                 init(
                     tmp_path, PLAIN, "--like", written(tmp_path, *yaml.safe_load_all(done.out)), "--taint"

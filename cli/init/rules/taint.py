@@ -15,7 +15,7 @@ from fivespot.cli.init.rules.report import step
 from fivespot.core.decision.cluster_api.startup_taint import KUBELET_FLAG, STARTUP_TAINT, has_taint
 from fivespot.core.errors import FivespotError
 from fivespot.core.kubernetes.bodies import value_at
-from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS
+from fivespot.core.library.linting.startup_taint import KUBELET_TAINTS, kubelet_flag_remedy
 from fivespot.core.names import AGENT_TAINT, LENT_LABEL_AND_TAINT, LENT_VALUE
 from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names
@@ -126,8 +126,8 @@ def _late_taint_warning(machine: Manifest) -> Remark | None:
         missing.append(STARTUP_TAINT)
     if not missing:
         return None
-    text = f"the {bootstrap['kind']} lacks a taint, so a pod may come first"
-    remedy = f"start the kubelet with --{KUBELET_FLAG}={','.join(missing)}"
+    text = f"the {bootstrap['kind']} lacks a taint, so a pod may start before the controller sets it"
+    remedy = kubelet_flag_remedy(bootstrap, ",".join(missing))
     return warning("KubeletLacksTaint", bootstrap["kind"], text, remedy)
 
 

@@ -29,18 +29,23 @@ _ENTRIES: Final = {
 }
 
 
+def kubelet_flag_remedy(bootstrap: object, taints: str) -> str:
+    """Say how to give the kubelet these taints by its flag. A second flag would replace the first one."""
+    if KUBELET_FLAG in str(bootstrap):
+        return f"add {taints} to the kubelet's --{KUBELET_FLAG}"
+    return f"start the kubelet with --{KUBELET_FLAG}={taints}"
+
+
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Remark]:
     """Yield a warning if the machine requires its agent, but its kubelet would lack the taint."""
     bootstrap = bootstrap_to_create(spec)
     kind = spec.bootstrap_spec.kind
     if spec.requires_agent and not has_taint(bootstrap, AGENT_TAINT):
-        if KUBELET_FLAG in str(bootstrap):
-            remedy = f"add {STARTUP_TAINT} to the kubelet's --{KUBELET_FLAG}"
-        elif kind in KUBELET_TAINTS:
+        if kind in KUBELET_TAINTS and KUBELET_FLAG not in str(bootstrap):
             taints_field = KUBELET_TAINTS[kind]
             entry_in_syntax_of_kind = _ENTRIES.get(kind, STARTUP_TAINT)
             remedy = f"add {entry_in_syntax_of_kind} to spec.bootstrapSpec.spec.{taints_field}"
         else:
-            remedy = f"start the kubelet with --{KUBELET_FLAG}={STARTUP_TAINT}"
+            remedy = kubelet_flag_remedy(bootstrap, STARTUP_TAINT)
         effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
         yield warning.on_field("StartupTaintMissing", "spec.bootstrapSpec", None, effect, remedy)
