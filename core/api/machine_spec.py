@@ -119,7 +119,10 @@ class EmbeddedTemplate:
         default=EmbeddedMetadata(),
         bounds=Bounds(forbidden=("name", "namespace")),
     )
-    spec: Mapping[str, Any] = prop("Copied unchanged into the created object.")
+    spec: Mapping[str, Any] = prop(
+        "Copied into the created object. For k0smotron, the controller may add the start-up taint and "
+        "clean-up commands."
+    )
 
 
 _NO_TEMPLATE: Final = EmbeddedTemplate(api_version="", kind="", spec={})
@@ -407,7 +410,7 @@ class ScheduledMachineSpec:
     )
     graceful_shutdown_timeout: Duration = prop(
         "Longest time of a graceful removal. After that, "
-        "the Machine is deleted even if its Node could not be drained.",
+        "the host goes back even if its Node is not drained, unless onDrainTimeout is Hold.",
         default=Duration.parse("5m"),
         server_default="5m",
     )

@@ -196,7 +196,8 @@ EMERGENCY_RECLAIM_DISABLED_SCHEDULE: Final = _reason("EmergencyReclaimDisabledSc
     "kept out of the cluster after a reclaim; routine if the hold ends by itself",
     "5spot reclaim release {machine}")
 RAPID_RE_RECLAIM: Final = _reason("RapidReReclaim", _WARNING,
-    "reclaimed for the third time within ten minutes", "ask the owner, or shorten the window")
+    "reclaimed for the third time within ten minutes",
+    "lengthen `spec.reclaim.rejoinAfter` or `awayFor`, or release the machine only after the owner has left")
 STATUS_OUTDATED: Final = _reason("StatusOutdated", _WARNING,
     "only in `status` and `doctor`: the status is older than the spec, an override or the schedule's answer",
     "if this lasts, read the controller's log")
@@ -221,7 +222,7 @@ DRAIN_BLOCKED: Final = _reason("DrainBlocked", _WARNING,
     "make room for the pods on other Nodes, or correct the budget")
 NODE_DRAIN_TIMED_OUT: Final = _reason("NodeDrainTimedOut", _WARNING,
     "the drain timed out while pods or volumes were left",
-    "make room for the pods on other Nodes, or set `onDrainTimeout` to Force")
+    "make room for the pods on other Nodes; if `onDrainTimeout` is Hold, set it to Force")
 PODS_LEFT_TO_RESET: Final = _reason("PodsLeftToReset", _WARNING,
     "the Machine was deleted before these pods had surely ended, so they may run until the host is reset",
     "none, if the reset succeeds; on the host, `5spot-agent status` shows whether they still run")

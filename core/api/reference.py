@@ -119,7 +119,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
     ),
     (
         names.CAPI_PAUSED_ANNOTATION,
-        "annotation on a ScheduledMachine or Machine: nothing is created, drained or deleted",
+        "annotation on a ScheduledMachine or Machine: no loan begins, and only urgent removals end its pods",
     ),
     (names.CAPI_DRAIN_LABEL, "label on a pod: with `skip` or `wait-completed`, a drain does not evict it"),
     (names.GIVE_UP_LABEL, "label on a Job's pod: with `true`, the Job replaces it if its host stays silent"),

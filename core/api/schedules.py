@@ -186,7 +186,8 @@ class _DatedSpec:
         bounds=_at_most(MAX_ENTRIES, _DATES),
     )
     overrides: tuple[DateOverride, ...] = prop(
-        "Dates with other windows. On a holiday, the entry with fewer days wins; in a tie, the override.",
+        "Dates with other windows. On a holiday, the override wins, unless the holiday of a "
+        "TimeBasedSpotSchedule has fewer days.",
         default=(),
         bounds=_at_most(MAX_ENTRIES),
     )

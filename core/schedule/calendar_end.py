@@ -59,9 +59,7 @@ class CalendarEnd:
             return "the schedule knows no holidays or events"
         if self.has_unknown_days:
             return "the schedule lends nothing, also under `not`"
-        if self.is_from_file:
-            return "the schedule is never active, so under `not` it lends at all hours"
-        return "the schedule is never active"
+        return "the schedule is never active, so under `not` it lends at all hours"
 
     def _remedy(self, today: str) -> str:
         # With a later validThrough alone, a timetable would lend its hosts during the next term's classes.

@@ -60,7 +60,7 @@ def gap_effect_text(seconds: float) -> str:
     """Return the part of a warning that says what happens if a schedule is inactive for only `seconds`."""
     return (
         f"inactive for only {count_with_noun(int(seconds // 60), 'minute')}, "
-        "so machines are removed and created again"
+        "so the hosts are drained, and then lent again"
     )
 
 

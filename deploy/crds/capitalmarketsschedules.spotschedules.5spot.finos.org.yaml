@@ -115,7 +115,7 @@ spec:
                     message: 'the range runs backwards: write the earlier date first'
                 maxItems: 1000
               overrides:
-                description: Dates with other windows. On a holiday, the entry with fewer days wins; in a tie, the override.
+                description: Dates with other windows. On a holiday, the override wins, unless the holiday of a TimeBasedSpotSchedule has fewer days.
                 type: array
                 items:
                   description: Dates with other windows, or on which the usual windows start later or end earlier.

@@ -195,7 +195,7 @@ spec:
                       message: 'leave `namespace` out: it is the machine''s'
                       fieldPath: .namespace
                   spec:
-                    description: Copied unchanged into the created object.
+                    description: Copied into the created object. For k0smotron, the controller may add the start-up taint and clean-up commands.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -262,7 +262,7 @@ spec:
                       message: 'leave `namespace` out: it is the machine''s'
                       fieldPath: .namespace
                   spec:
-                    description: Copied unchanged into the created object.
+                    description: Copied into the created object. For k0smotron, the controller may add the start-up taint and clean-up commands.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 required:
@@ -315,7 +315,7 @@ spec:
                 maximum: 255
                 default: 50
               gracefulShutdownTimeout:
-                description: Longest time of a graceful removal. After that, the Machine is deleted even if its Node could not be drained.
+                description: Longest time of a graceful removal. After that, the host goes back even if its Node is not drained, unless onDrainTimeout is Hold.
                 type: string
                 pattern: ^[0-9]{1,8}[smh]$
                 maxLength: 9

@@ -45,7 +45,7 @@ _SERVICE_TIMEOUT: Final = 15.0
 """Seconds. By then, a connection that hangs has timed out in the service."""
 _NOT_TESTED: Final = (
     "this command has not tested the right to patch the Node, nor the Node's settings for load and sleep; "
-    "for that, it needs sudo and the service's proxy variables. Its own read has failed"
+    "for that, it needs sudo and the service's proxy variables. It could not read the Node"
 )
 
 

@@ -120,8 +120,8 @@ def agent_notes(machines: Sequence[Manifest], providers: Sequence[Manifest]) -> 
             release = f"run `5spot reclaim release`, or use --rejoin {_NEXT_WINDOW}"
             yield step("ReleaseHolds", f"after a reclaim, {release}; else the machine stays out")
         if away_for(machine) and not trigger_flags(machine):
-            away = "the owner is away while no listed program runs, even at the desk"
-            yield note("AwayWithoutTrigger", "", away, f"{UNLOCK.option} changes that")
+            away = "a host may be lent while no listed program runs, even if its owner works at it"
+            yield note("AwayWithoutTrigger", "", away, f"to wait for a locked screen, add {UNLOCK.option}")
 
 
 def _has_rejoin_rule(machine: Manifest) -> bool:

@@ -158,7 +158,9 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
 
 def _console_warning(desk: Desk, uid: int) -> str:
     effect = (
-        "is not lent before that user logs out" if desk.waits_for_absence else "stays lent under that user"
+        "is not lent before that user logs out"
+        if desk.waits_for_absence
+        else "stays lent while that user works"
     )
     return (
         f"uid {uid} is logged in at the text console, so the host {effect}, "

@@ -107,7 +107,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("Cluster API", {"node": JOINED} | desktop("sway"), ["a loan can begin while the desktop is in use"]),
         ("no Node", {"node": None} | desktop("sway"), ["back, and a plain Node is lent only after a logout"]),
         ("no loan with awayFor", desktop("sway"), ["only after a logout"]),
-        ("console without awayFor", node(away_for=None) | console, ["stays lent under that user"]),
+        ("console without awayFor", node(away_for=None) | console, ["stays lent while that user works"]),
         ("no lock, and logged out", no_lock | {"sessions": [attrs.evolve(DESKTOP, state="closing")]}, []),
         ("no lock, over SSH", no_lock | {"sessions": [attrs.evolve(DESKTOP, type="tty", seat="")]}, []),
         ("the lock does not count without onUnlock", late | {"on_unlock": False}, ["wakeUp"]),
