@@ -156,7 +156,7 @@ def test_takeover_upgrade_and_rollback(
     takeover = script("installing.md", "From kustomize to Helm")[-1]
     shell(takeover.replace(" --take-ownership --server-side=false", flags))
     shell(script("agent.md", "With a DaemonSet")[-1] + flags)
-    assert "- --max-draining=10" in plane.kubectl("get", "deployment", "-n", "5spot-system", "-o", "yaml")
+    assert "- --max-provisioning=10" in plane.kubectl("get", "deployment", "-n", "5spot-system", "-o", "yaml")
     assert images(plane) == {f"{IMAGE}:{VERSION}@{old}"}
 
     chart.write_text(chart.read_text().replace(VERSION, "9.0.0"))

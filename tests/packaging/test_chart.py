@@ -332,4 +332,7 @@ def test_kustomization_of_the_manual_applies(kustomize: Render, tmp_path: Path) 
     (text,) = blocks("installing.md", "Overlays", "yaml")
     (tmp_path / "kustomization.yaml").write_text(text)
     main = container(kustomize(tmp_path)[CONTROLLER])
-    assert (main["image"], main["args"][-1]) == (f"registry.example.com/5spot:{VERSION}", "--max-draining=10")
+    assert (main["image"], main["args"][-1]) == (
+        f"registry.example.com/5spot:{VERSION}",
+        "--max-provisioning=10",
+    )
