@@ -124,7 +124,7 @@ def test_failed_upgrade_changes_nothing(
     ):
         with subtests.test(mount):
             assert shell(host, mount) == ""
-            done = static("install", "--program=java")
+            done = static("install", "--program=java", "--poll")  # the option changes the unit, too
             shell(host, f"mount -o remount,{'bind,' if folder == '/etc' else ''}rw {folder}")
             assert (done.returncode, state(host), host.agent_pid()) == (1, before, pid)
             assert message in done.stderr
