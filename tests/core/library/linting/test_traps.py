@@ -353,7 +353,7 @@ def test_ended_timetable_is_not_advised_to_drop_its_end(subtests: pytest.Subtest
     unknown = {"spec.otherDaysUnknown": True}
     from_today = "--years 2026-03-02/LAST-DAY"
     for schedule, effect, advice in (
-        (by_hand, "never active", "remove validThrough"),
+        (by_hand, "under `not` it lends at all hours", "remove validThrough"),
         (changed(by_hand, unknown), "nothing, also under `not`", "write a later validThrough"),
         (changed(stored, unknown), "nothing, also under `not`", from_today),
         (stored, "under `not` it lends at all hours", from_today),
