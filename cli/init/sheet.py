@@ -85,7 +85,7 @@ def print_rows(log: RemarkLog, options: InitOptions, pattern: FleetPattern, file
         others += as_stored(chosen, reading.stored)
     others += _stored_schedules(options, pattern, lent + others, reading)
     if reading.why_unread and left_out:
-        text = "the cluster was not read, so the hosts of left-out rows may stay lent"
+        text = "without the cluster, hosts of left-out rows may stay lent"
         others += Output(notes=[warning("NothingSwitchedOff", "", text)])
     if not lent.machines and not others.machines:
         log.add(others.notes)
