@@ -10,7 +10,7 @@ from fivespot.core.public.remarks import Remark, warning
 from fivespot.core.texts.phrases import join_first_names, one_line
 
 _WITHOUT_BUSY_TIME: Final = ("VTODO", "VJOURNAL")
-"""By RFC 5545. A vendor's own component, whose name begins with X-, is no reason to refuse a file either."""
+"""RFC 5545 gives these components no busy time. Like a vendor's own (X-...), they get only a warning."""
 
 
 def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:

@@ -150,7 +150,7 @@ def _edited_file_error(*, was_installed_by_pod: bool) -> FivespotError:
 def _next_program_list(given: Given, host_file: bytes | None, *, was_installed_by_pod: bool) -> bytes | None:
     """Return the agent's own `reclaim.toml` after `install`; None if it will follow its machine's spec."""
     if given.text is not None:
-        return _with_rest_of(host_file, given.text) if given.is_generated and host_file else given.text
+        return _merged_list(host_file, given.text) if given.is_generated and host_file else given.text
     found_file = host_file if given.default_text is None else given.default_text
     if was_installed_by_pod and not given.is_from_pod and found_file == host_file:
         # The file is the pod's copy of the machine's list, and the pod will no longer update it.
@@ -158,8 +158,8 @@ def _next_program_list(given: Given, host_file: bytes | None, *, was_installed_b
     return found_file
 
 
-def _with_rest_of(old_file: bytes, new_file: bytes) -> bytes:
-    """Return a generated list with the triggers of the old one, and with its programs if it has none."""
+def _merged_list(old_file: bytes, new_file: bytes) -> bytes:
+    """Return a list with the triggers of both files. The old programs stay unless the new file has some."""
     old, new = Installation(text=old_file).config, parse(new_file)
     triggers = tuple(each for each in TRIGGERS if each in (*old.triggers, *new.triggers))
     return installed_file(attrs.evolve(new if new.patterns else old, triggers=triggers))
